@@ -35,8 +35,10 @@ inline constexpr uint32_t kKeysClusterVersion = 7;
 inline constexpr uint32_t kIndexKindsClusterVersion = 8;
 // Adds time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
 inline constexpr uint32_t kOperationsClusterVersion = 9;
+// Adds deleted values to change records, and the change feed on the follower of a live migration.
+inline constexpr uint32_t kIntegrityClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kOperationsClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;
@@ -50,5 +52,9 @@ inline uint32_t VersionOf(uint32_t stored) {
 absl::Status CheckClusterVersion(absl::string_view what, uint32_t version, uint32_t newest);
 // Whether that was it.
 bool IsTooOld(const absl::Status& status);
+
+// Ends the refusal of a feature that needs a higher version. `held`: this node holds the version.
+// It does not learn of a hold in the config of another node.
+absl::string_view UpgradeAdvice(bool held);
 
 }  // namespace graphdb::shard

@@ -127,6 +127,11 @@ struct HistoryConfig {
   uint64_t changes_retention_seconds = uint64_t{24} * 3600;  // 0: there is no change feed
 };
 
+struct ScrubConfig {
+  uint64_t period_seconds = uint64_t{24} * 3600;  // 0: only on request
+  uint64_t bytes_per_second = uint64_t{8} << 20;  // 0: no limit
+};
+
 // Every field may be empty.
 struct BackupConfig {
   std::string key_file;
@@ -134,6 +139,10 @@ struct BackupConfig {
   std::string s3_region;
   std::string s3_credentials_file;
   std::string s3_ca_file;
+  std::string s3_role_arn;
+  std::string s3_role_session_name;
+  std::string s3_web_identity_token_file;
+  std::string s3_sts_endpoint;  // as s3_endpoint
 };
 
 // Whether it is a valid value of backup.s3.endpoint.
@@ -165,6 +174,7 @@ struct Config {
   MetricsConfig metrics;
   HoldsConfig holds;
   HistoryConfig history;
+  ScrubConfig scrub;
   BackupConfig backup;
   bool holds_upgrade = false;  // upgrade.hold
   ResourcesConfig resources;
@@ -200,6 +210,8 @@ std::string Milestone2ConfigPath();
 // `file` is used in messages only.
 absl::StatusOr<Config> ParseConfig(absl::string_view text, const std::string& file);
 absl::StatusOr<Config> LoadConfig(const std::string& path);
+// Reads a file that need not have the keys that only a running node requires.
+absl::StatusOr<BackupConfig> LoadBackupSection(const std::string& path);
 
 // Whether the file is one of a Milestone 2 node (no raft section), whatever else may be
 // wrong with it. kNotFound where there is no such file, kInvalidArgument where it can't be

@@ -11,6 +11,8 @@ namespace {
 
 constexpr size_t kNameBytesMax = 64;
 constexpr uint64_t kRetentionSecondsMax = uint64_t{30} * 86400;
+constexpr uint64_t kScrubPeriodSecondsMax = uint64_t{365} * 86400;
+constexpr uint64_t kScrubRateMin = uint64_t{64} << 10;
 
 void ReadName(const YamlSection& section, const std::string& key, std::string* out) {
   section.String(key, out);
@@ -21,15 +23,34 @@ void ReadName(const YamlSection& section, const std::string& key, std::string* o
     section.AddValue(key, "at most 64 letters, digits, '.', '-' and '_'");
 }
 
+void ReadEndpoint(const YamlSection& section, const std::string& key, std::string* out) {
+  section.String(key, out);
+  if (!out->empty() && !IsEndpoint(*out))
+    section.AddValue(key, "an address without a path, such as https://s3.example.com:9000");
+}
+
 void ReadBackup(const YamlSection& backup, BackupConfig* out) {
   backup.String("key_file", &out->key_file);
   const YamlSection s3 = backup.Section("s3");
-  s3.String("endpoint", &out->s3_endpoint);
-  if (!out->s3_endpoint.empty() && !IsEndpoint(out->s3_endpoint))
-    s3.AddValue("endpoint", "an address without a path, such as https://s3.example.com:9000");
+  ReadEndpoint(s3, "endpoint", &out->s3_endpoint);
   ReadName(s3, "region", &out->s3_region);
   s3.String("credentials_file", &out->s3_credentials_file);
   s3.String("ca_file", &out->s3_ca_file);
+  s3.String("role_arn", &out->s3_role_arn);
+  s3.String("role_session_name", &out->s3_role_session_name);
+  s3.String("web_identity_token_file", &out->s3_web_identity_token_file);
+  ReadEndpoint(s3, "sts_endpoint", &out->s3_sts_endpoint);
+  if (!out->s3_credentials_file.empty() &&
+      !(out->s3_role_arn.empty() && out->s3_web_identity_token_file.empty())) {
+    s3.AddValue("credentials_file", "either this key, or role_arn and web_identity_token_file");
+  }
+}
+
+void ReadScrub(const YamlSection& scrub, ScrubConfig* out) {
+  scrub.Seconds("period", 0, kScrubPeriodSecondsMax, &out->period_seconds);
+  scrub.Bytes("rate", 0, uint64_t{1} << 40, &out->bytes_per_second);
+  if (out->bytes_per_second != 0 && out->bytes_per_second < kScrubRateMin)
+    scrub.AddValue("rate", "at least 64KiB (per second), or 0 for no limit");
 }
 
 }  // namespace
@@ -47,6 +68,7 @@ void ReadOperationsSections(const YamlSection& root, Config* config) {
   history.Seconds("changes_retention", 0, kRetentionSecondsMax,
                   &config->history.changes_retention_seconds);
   ReadBackup(root.Section("backup"), &config->backup);
+  ReadScrub(root.Section("scrub"), &config->scrub);
   root.Section("upgrade").Boolean("hold", &config->holds_upgrade);
 }
 

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "prod/metrics/families.h"
+#include "prod/metrics/health_metrics.h"
+#include "prod/metrics/scrub_metrics.h"
 
 namespace graphdb::prod {
 namespace {
@@ -42,7 +44,7 @@ void AddBackup(const v1::BackupStatus& backup, Families* out) {
   out->Gauge("graphdb_backup_running", "1 while a continuous backup is running",
              backup.running() ? 1 : 0);
   if (!backup.running()) return;
-  out->Gauge("graphdb_backup_restorable", "1 once the first full snapshot is complete",
+  out->Gauge("graphdb_backup_restorable", "1 while some moment can be restored",
              backup.has_newest() ? 1 : 0);
   out->Gauge("graphdb_backup_age_seconds",
              "Age of the newest restorable moment, or else time since the backup was started",
@@ -53,6 +55,12 @@ void AddBackup(const v1::BackupStatus& backup, Families* out) {
              backup.problem().empty() ? 0 : 1);
   out->Counter("graphdb_backup_gaps_total", "Times that the backup had to begin again",
                static_cast<double>(backup.gaps()));
+  out->Counter("graphdb_backup_losses_total", "Times that pieces were found missing or damaged",
+               static_cast<double>(backup.losses()));
+  out->Gauge("graphdb_backup_missing_rights", "Of the rights to list and to delete, those missing",
+             static_cast<double>(backup.warnings_size()));
+  out->Gauge("graphdb_backup_waiting", "1 while the backup waits for a migration's cutover",
+             backup.waiting().empty() ? 0 : 1);
 }
 
 void AddWork(const Sample& sample, Families* out) {
@@ -104,6 +112,7 @@ std::string SampleText(const Sample& sample) {
           {{"version", sample.version}, {"node", sample.node}}, 1);
   out.Gauge("graphdb_ready", "1 if the node is serving in a formed cluster", sample.ready ? 1 : 0);
   AddRaft(sample.raft, &out);
+  AddHealthMetrics(sample.health, &out);
   out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",
               static_cast<double>(sample.elections));
   out.Counter("graphdb_peer_messages_sent_total", "Messages sent to peers",
@@ -134,6 +143,7 @@ std::string SampleText(const Sample& sample) {
             static_cast<double>(sample.adjacency_bytes));
   AddWork(sample, &out);
   AddBackup(sample.backup, &out);
+  AddScrub(sample.scrub, &out);
   out.Gauge("graphdb_upgrade_held", "1 while this node holds the cluster version back",
             sample.holds_upgrade ? 1 : 0);
   AddMigration(sample.migration, &out);

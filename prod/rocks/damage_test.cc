@@ -78,8 +78,8 @@ class DamageTest : public ::testing::Test {
     }
     return *result;
   }
-  absl::Status Verify() {
-    return Await([this](auto done) { kv_->Verify(0, std::move(done)); });
+  absl::Status Verify(const env::KvVerification& what = {}) {
+    return Await([&](auto done) { kv_->Verify(what, std::move(done)); });
   }
   absl::Status WriteAndFlush(env::KvBatch batch) {
     const absl::Status written = kv_->Write(ShardId(1), LogIndex(1), std::move(batch));
@@ -242,6 +242,17 @@ TEST_F(DamageTest, AVerificationFindsDamageInEveryPartOfACachedFile) {
   EXPECT_TRUE(Names(kv_->VerifyFiles(), tables_[1]));
 }
 
+TEST_F(DamageTest, AVerificationOfARangeReadsTheFilesThatOverlapIt) {
+  Flip(tables_[1], 20);
+  const auto of = [](int begin, int end) {
+    return env::KvVerification{.ranges = {{Key(begin), Key(end)}}};
+  };
+  EXPECT_TRUE(Verify(of(0, kKeysInFile)).ok());
+  EXPECT_TRUE(Names(Verify(of(0, kKeysInFile + 1)), tables_[1]));
+  EXPECT_TRUE(Names(Verify(of(2 * kKeysInFile - 1, kKeys)), tables_[1]));
+  EXPECT_TRUE(Verify(of(2 * kKeysInFile, kKeys)).ok());
+}
+
 TEST_F(DamageTest, AVerificationFindsDamageInTheManifestAndInItsName) {
   for (const Path& file : {Files("MANIFEST-").at(0), Files("CURRENT").at(0)}) {
     Flip(file, std::filesystem::file_size(file) - 2);
@@ -268,7 +279,7 @@ TEST_F(DamageTest, AVerificationSkipsFilesThatACompactionDeletes) {
     return rocksdb::IOStatus::OK();
   };
   EXPECT_TRUE(Await([&](auto done) {
-                kv_->Verify(0, std::move(done));
+                kv_->Verify({}, std::move(done));
                 begun.get_future().wait();
                 while (std::filesystem::exists(tables_[1]) && FlushWideFile().ok()) continue;
                 compacted.set_value();
@@ -278,17 +289,18 @@ TEST_F(DamageTest, AVerificationSkipsFilesThatACompactionDeletes) {
 }
 
 // At this rate the verification would take hours.
-TEST_F(DamageTest, ClosingTheEngineCancelsAThrottledVerification) {
+TEST_F(DamageTest, AThrottledVerificationDelaysNeitherAnotherOneNorClosing) {
   std::promise<void> begun;
   std::atomic<int> reads = 0;
   on_read_ = [&] {
     if (++reads == 1) begun.set_value();
     return rocksdb::IOStatus::OK();
   };
-  kv_->Verify(1, [](const absl::Status&) { ADD_FAILURE(); });
+  kv_->Verify({1}, [](const absl::Status&) { ADD_FAILURE(); });
   begun.get_future().wait();
   ASSERT_TRUE(kv_->Write(ShardId(1), LogIndex(1), env::KvBatch()).ok());
   EXPECT_EQ(reads, 1);
+  EXPECT_TRUE(Verify().ok());
   kv_.reset();
   for (RocksKv::Callback& callback : posted_) callback();
 }

@@ -28,6 +28,12 @@ bool RefusesDirectReads(const rocksdb::Status& status) {
           absl::StrContains(status.ToString(), std::generic_category().message(EINVAL)));
 }
 
+bool Selects(const env::KvVerification& what, const rocksdb::LiveFileMetaData& file) {
+  return what.ranges.empty() || std::ranges::any_of(what.ranges, [&file](const auto& range) {
+           return file.smallestkey < range.second && file.largestkey >= range.first;
+         });
+}
+
 }  // namespace
 
 FileVerifier::FileVerifier(rocksdb::DB& db)
@@ -37,11 +43,12 @@ FileVerifier::FileVerifier(rocksdb::DB& db)
         return status;
       }) {}
 
-absl::Status FileVerifier::Run(uint64_t bytes_per_second) {
-  bytes_per_second_ = bytes_per_second;
+absl::Status FileVerifier::Run(const env::KvVerification& what) {
+  bytes_per_second_ = what.bytes_per_second;
   paid_until_ = Clock::now();
   std::vector<rocksdb::LiveFileMetaData> files;
   db_.GetLiveFilesMetaData(&files);
+  std::erase_if(files, [&what](const auto& file) { return !Selects(what, file); });
   // A file that cannot be read must not hide damage in the others.
   absl::Status result = VerifyManifest();
   for (size_t i = 0; i < files.size() && !absl::IsDataLoss(result) && Pace(0); ++i) {

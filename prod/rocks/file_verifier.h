@@ -19,6 +19,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/env/kv_engine.h"
 #include "prod/rocks/observed_env.h"
 
 namespace graphdb::prod {
@@ -28,7 +29,7 @@ class FileVerifier {
   explicit FileVerifier(rocksdb::DB& db);
 
   // Returns what KvEngine::Verify reports, or kCancelled.
-  absl::Status Run(uint64_t bytes_per_second);
+  absl::Status Run(const env::KvVerification& what);
   // Ends the present run at its next read, and all later runs.
   void Cancel();
 

@@ -372,10 +372,14 @@ struct RocksKv::Impl {
   std::optional<WriteQueue> queue;
   rocksdb::Options table_options;
   uint64_t loads = 0;
-  std::optional<FileVerifier> verifier;
   // Last: they end before the database is closed.
   std::optional<JobThread> reclaims;
-  std::optional<JobThread> verifications;  // from the first Verify on
+  struct VerifyLane {
+    std::optional<FileVerifier> verifier;
+    std::optional<JobThread> thread;  // from the first Verify on
+  };
+  VerifyLane urgent;
+  VerifyLane throttled;
   JobThread flushes;
 };
 
@@ -406,7 +410,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   }
   impl->db.reset(db);
   impl->manifest.Record(*db);
-  impl->verifier.emplace(*db);
+  impl->urgent.verifier.emplace(*db);
+  impl->throttled.verifier.emplace(*db);
   RemoveLoads(env, options.folder);
   if (options.reclaims_ranges) impl->reclaims.emplace();
   impl->iterators.emplace(*db, nullptr);
@@ -426,7 +431,8 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 RocksKv::~RocksKv() {
   impl_->tokens->alive = false;
-  impl_->verifier->Cancel();
+  impl_->urgent.verifier->Cancel();
+  impl_->throttled.verifier->Cancel();
   if (impl_->reclaims.has_value()) impl_->db->DisableManualCompaction();
 }
 
@@ -484,16 +490,17 @@ absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
   return impl_->Ingest(files);
 }
 
-void RocksKv::Verify(uint64_t bytes_per_second, Done done) {
-  if (!impl_->verifications.has_value()) impl_->verifications.emplace();
-  impl_->verifications->Add([impl = impl_.get(), bytes_per_second,
-                             complete = impl_->Completion(std::move(done))]() mutable {
-    UseBackgroundPriority();
-    complete(impl->verifier->Run(bytes_per_second));
-  });
+void RocksKv::Verify(env::KvVerification what, Done done) {
+  Impl::VerifyLane& lane = what.bytes_per_second == 0 ? impl_->urgent : impl_->throttled;
+  if (!lane.thread.has_value()) lane.thread.emplace();
+  lane.thread->Add(
+      [&lane, what = std::move(what), complete = impl_->Completion(std::move(done))]() mutable {
+        UseBackgroundPriority();
+        complete(lane.verifier->Run(what));
+      });
 }
 
-absl::Status RocksKv::VerifyFiles() const { return impl_->verifier->Run(0); }
+absl::Status RocksKv::VerifyFiles() const { return FileVerifier(*impl_->db).Run({}); }
 
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
   const absl::Status written = impl_->AwaitAll();

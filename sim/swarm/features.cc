@@ -146,6 +146,13 @@ void DrawZones(Random& rng, RunOptions* options) {
   options->shards = 5;
 }
 
+void DrawHealth(Random& rng, RunOptions* options) {
+  options->drill = Drill::kHealth;
+  if (rng.Chance(1, 3)) return;
+  options->nodes = static_cast<uint32_t>(rng.Between(5, 6));
+  options->shards = 4;
+}
+
 void DrawCopies(Random&, RunOptions* options) {
   options->epilogue = Epilogue::kRestore;
   std::erase(options->buggify, "cluster.late_control");
@@ -159,6 +166,10 @@ void DrawRaftGroups(Random&, RunOptions* options) {
   options->duration = Duration::Milliseconds(100);
   options->workloads = {{"register", 1}};
   options->epilogue = Epilogue::kRaft;
+}
+
+void DrawScrubPeriod(Random& rng, RunOptions* options) {
+  options->knobs.scrub_ms = static_cast<uint32_t>(rng.Between(100, 1'500));
 }
 
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
@@ -211,6 +222,9 @@ constexpr Feature kFeatures[] = {
                  "shard.versions_collected", &DrawShortRetention)),
     With(0, kOldVersion,
          Setting("history", 45, 63, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
+    // A lasting fault of an engine would be found, and the node would then lead nothing.
+    OnNodes(3, With(0, kLosesNode,
+                    Setting("scrub", 15, 45, 2'500, kTransactions, "scrub.", &DrawScrubPeriod))),
     With(kPlanned, 0, Setting("schema-races", 25, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
 
     OnNodes(1, Faults("power", 15, 20, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
@@ -248,6 +262,9 @@ constexpr Feature kFeatures[] = {
     OnNodes(4, Procedure("drill-zones", 22, 229, 6'000, "", &DrawZones)),
     Procedure("drill-upgrade", 10, 76, 6'000, "", &SetDrill<Drill::kUpgrade>),
     Procedure("drill-abandon", 15, 53, 6'000, "", &SetDrill<Drill::kAbandon>),
+    Procedure("drill-health", 25, 250, 6'000, "drill.health_", &DrawHealth),
+    With(0, kLowLimits,
+         Procedure("drill-scrub", 20, 150, 3'000, "drill.damage", &SetDrill<Drill::kScrub>)),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
 

@@ -46,7 +46,7 @@ class ControlHost {
   virtual NodeId LeaderOf(ShardId group) const = 0;
   // An encoded LiveRole of a shard in which this node has no vote; null if none was announced.
   virtual const std::string* AnnouncedRole(ShardId shard) const = 0;
-  // As Node::Ailment.
+  // Names a full disk or a replica that is far behind; empty if there is neither.
   virtual std::string Ailment() const = 0;
   virtual bool HasStoppedAsOutdated(NodeId node) const = 0;
   // No client is admitted until this node has applied that revision.
@@ -62,6 +62,8 @@ class ControlHost {
   virtual std::vector<v1::Outage> Outages() const { return {}; }
   // As in ClusterStatus.
   virtual std::string RepairNote() const { return ""; }
+  // What the node has said of its present store, even if it is down by now.
+  virtual v1::Damage DamageOf(NodeId node) const { return {}; }
 };
 
 namespace control {

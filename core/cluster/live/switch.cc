@@ -49,6 +49,8 @@ Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveSta
     next->mutable_last_switch()->set_fence_timestamp(fenced.timestamp);
     next->mutable_last_switch()->set_id_bound(fenced.id_bound);
     next->mutable_last_switch()->set_digest(HexOf(fenced.primary.digest()));
+    next->mutable_last_switch()->clear_feed_loss();
+    if (fenced.feed_loss) *next->mutable_last_switch()->mutable_feed_loss() = *fenced.feed_loss;
     BeginStream(v1::MIGRATION_STREAMING, fenced.timestamp, next);
     AppendAudit({context.env.clock.WallUnixMilliseconds(), "", name,
                  absl::StrCat("fence timestamp ", fenced.timestamp, "; both digests ",
@@ -93,6 +95,10 @@ Task<absl::Status> TrySwitch(const Context& context, StateStore& store, Stream& 
   bool diverged = false;
   if (!primary.complete() || !follower.complete()) {
     why = "the digests are not ready";
+  } else if (!fenced->primary.digest_damage().empty() &&
+             (state.switches() == 0 || state.stream().base() == 0)) {
+    // Otherwise an earlier switch has confirmed the digest, and the follower is the way out.
+    why = fenced->primary.digest_damage();
   } else if (Describe(primary) != Describe(follower) && !GRAPHDB_MUTANT("rule-M3.digests-equal")) {
     diverged = true;
     why = absl::StrCat("the primary has digest ", Describe(primary), ", but the follower has ",

@@ -69,8 +69,9 @@ class Node {
   // The store as which it belongs to a cluster; 0: it belongs to none.
   StoreId member_store() const;
   bool ready() const;  // is in a formed cluster and knows a meta leader
-  // Why clients should prefer another node although this one is ready; empty if there is no reason.
-  std::string Ailment() const;
+  // Why load balancers and schedulers should not count on this node, which may be so although
+  // ready() is true. Empty if there is no reason.
+  std::string WhyNotReady() const;
   // In the order of their numbers, including removed ones.
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
@@ -79,6 +80,8 @@ class Node {
   void SetImageListener(ImageListener listener);
   // As this node's replica of the meta group has it.
   v1::BackupStatus backup() const;
+  // What this node has checked and found.
+  v1::NodeScrub scrub() const;
   // Whether it keeps the cluster version below that of its program.
   bool holds_upgrade() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;

@@ -72,6 +72,7 @@ class GroupHost {
   bool installs_snapshot() const {
     return !halted_ && (staged_.has_value() || install_ != nullptr);
   }
+  bool receives_snapshot() const { return (!halted_ && stage_ != nullptr) || installs_snapshot(); }
   void Tick();
   void OnRaftMessage(NodeId from, const raft::Message& message);
   // What NodeBeats asks for. What a round makes ready waits for PumpRound(), so
@@ -90,6 +91,11 @@ class GroupHost {
   absl::Status TransferLeader(ReplicaId target);
   // As raft::Group::ForceAlone.
   absl::Status ForceAlone(Term term, std::string command);
+
+  // What a replica with doubtful data may do (rule D2). One that may not serve still votes. If it
+  // is elected, it is muted: it only passes its log on, until it has handed over.
+  void Restrict(bool may_serve, bool may_send_snapshots);
+  bool muted() const { return running() && led_ && (!may_serve_ || deposed_); }
 
   // The engine holds everything of this group through `through` durably.
   void OnEngineDurable(LogIndex through);
@@ -141,6 +147,7 @@ class GroupHost {
   LogIndex Settled() const;
   void LetGo(LogIndex through);
   void StartSnapshot(raft::SnapshotRequest request);
+  void FailSnapshotLater(ReplicaId to);
   void OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged);
   void Install(StagedSnapshot staged, raft::SnapshotMeta meta);
   void FinishInstall(const raft::SnapshotMeta& meta);
@@ -175,6 +182,9 @@ class GroupHost {
 
   bool led_ = false;
   bool announced_ = false;  // to the machine
+  bool deposed_ = false;    // the machine has ceased to lead in this term
+  bool may_serve_ = true;
+  bool may_send_snapshots_ = true;
   Term led_term_;
   FlatMap<ReplicaId, NodeId> routes_;  // whom we heard from, beside the config
   Fifo<raft::ReadState> reads_;        // given, not applied so far yet; as commit, they rise

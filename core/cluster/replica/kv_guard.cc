@@ -1,5 +1,7 @@
 #include "core/cluster/replica/kv_guard.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 
@@ -77,6 +79,12 @@ std::unique_ptr<env::KvIterator> KvGuard::Iterate(absl::string_view lower,
 
 std::unique_ptr<env::KvReader> KvGuard::Snapshot() {
   return std::make_unique<GuardedReader>(engine_.Snapshot(), process_);
+}
+
+absl::Status KvGuard::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
+  absl::Status written = engine_.Write(shard, index, std::move(batch));
+  if (observer_ != nullptr && written.ok()) observer_(shard, index);
+  return written;
 }
 
 }  // namespace graphdb::cluster

@@ -53,6 +53,9 @@ class RecordCache final : public env::KvEngine {
                      done(std::move(status));
                    });
   }
+  void Verify(env::KvVerification what, Done done) override {
+    engine_.Verify(std::move(what), std::move(done));
+  }
 
  private:
   absl::StatusOr<std::optional<std::string>> GetOfSeries(absl::string_view key) const;

@@ -13,6 +13,7 @@
 #include "absl/strings/strip.h"
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
+#include "prod/cli/migrate/backup_warning.h"
 #include "prod/cli/migrate/calls.h"
 #include "prod/cli/migrate/status_report.h"
 
@@ -27,9 +28,20 @@ struct Outcome {
   std::string unchanged;  // the migration was already in the wanted state
 };
 
+void WarnOfFeedLoss(const v1::MigrationStatus& status, const Console& console) {
+  if (status.has_feed_loss()) PrintError("warning: " + status.feed_loss().warning(), console);
+}
+
+void WarnBefore(Invocation& call, const v1::MigrateRequest& request) {
+  if (request.has_cutover()) WarnAboutBackup(call, MigrationStep::kCutover);
+  if (request.has_rollback()) WarnAboutBackup(call, MigrationStep::kRollback);
+  if (request.has_finalize()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
+}
+
 ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outcome& outcome) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
+  WarnBefore(call, request);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) {
     const ExitCode code = ReportUnanswered(response.status(), call.console());
@@ -46,6 +58,9 @@ ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outco
   } else {
     call.console().out << (response->changed() ? outcome.changed : outcome.unchanged) << "\n"
                        << MigrationText(response->status());
+  }
+  if (request.has_cutover() || request.has_rollback()) {
+    WarnOfFeedLoss(response->status(), call.console());
   }
   return kOk;
 }
@@ -168,6 +183,7 @@ ExitCode DryRun(Invocation& call, const v1::MigrateRequest& request) {
   const Console& console = call.console();
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
+  WarnBefore(call, request);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) return Report(response.status(), console);
   const v1::MigrationStatus& status = response->status();
@@ -188,6 +204,7 @@ ExitCode DryRun(Invocation& call, const v1::MigrateRequest& request) {
                         ? "the cluster is already the primary\n"
                         : "the source is the primary; a rollback would return all reads to it\n");
   }
+  if (needed) WarnOfFeedLoss(status, console);
   return ready ? kOk : Fail(kRefused, absl::StrCat("the ", name, " cannot begin yet"), console);
 }
 

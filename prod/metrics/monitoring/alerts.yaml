@@ -24,6 +24,45 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Group {{ $labels.group }} has no leader"
+      # A node that is cut off sees the others as down, so the most favorable view counts.
+      - alert: GraphDBGroupWithoutMajority
+        expr: >-
+          max by (job, group) (graphdb_group_has_majority) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.group }} has no majority"
+          description: >-
+            Start the nodes that graphdb-cli cluster status names. Only if their data is lost,
+            run graphdb-cli cluster recover.
+      - alert: GraphDBReplicasMissing
+        expr: >-
+          min by (job, group) (graphdb_group_replicas_missing) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.group }} is short of replicas"
+          description: >-
+            Start the nodes that graphdb-cli cluster status names, or run graphdb-cli node replace
+            or node remove. Stop no other node.
+      - alert: GraphDBMoveBlocked
+        expr: >-
+          min by (job, group) (graphdb_group_replicas_blocked) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica of group {{ $labels.group }} waits for a node that is down"
+          description: >-
+            Start the node that graphdb-cli cluster status names, or run graphdb-cli node drain.
+      - alert: GraphDBZoneIndispensable
+        expr: >-
+          min by (job) (graphdb_zones_indispensable) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster would not survive the loss of a zone"
+          description: >-
+            graphdb-cli cluster status names the zone and the groups.
       - alert: GraphDBPeerUnreachable
         expr: >-
           graphdb_peers_connected < graphdb_peers
@@ -159,6 +198,7 @@ groups:
         expr: >-
           min by (job) (graphdb_backup_age_seconds - 2 * graphdb_backup_flush_interval_seconds) > 60
           and max by (job) (graphdb_backup_restorable) == 1
+          unless max by (job) (graphdb_backup_waiting) == 1
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -173,6 +213,7 @@ groups:
       - alert: GraphDBBackupIncomplete
         expr: >-
           max by (job) (graphdb_backup_restorable) == 0
+          unless max by (job) (graphdb_backup_waiting) == 1
         for: 6h
         labels: {severity: warning}
         annotations:
@@ -184,6 +225,50 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The backup had to begin again, so a period cannot be restored"
+      - alert: GraphDBBackupLoss
+        expr: >-
+          max by (job) (increase(graphdb_backup_losses_total[1h])) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The target has lost part of the backup; see graphdb-cli backup status"
+      - alert: GraphDBBackupLacksRights
+        expr: >-
+          max by (job) (graphdb_backup_missing_rights) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup cannot list or delete in its target"
+      - alert: GraphDBBackupStopped
+        expr: >-
+          max by (job) (graphdb_backup_running) == 0
+          and max by (job) (max_over_time(graphdb_backup_running[7d])) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup was stopped, or not started again after a restore"
+      - alert: GraphDBDataDamaged
+        expr: >-
+          max_over_time(graphdb_scrub_damaged[5m]) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data; see graphdb-cli cluster scrub status"
+      - alert: GraphDBReplicasDisagree
+        expr: >-
+          max by (job) (graphdb_scrub_disputed_groups) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Replicas differ, and nothing shows which is intact"
+      - alert: GraphDBScrubOverdue
+        expr: >-
+          graphdb_scrub_age_seconds > 3 * graphdb_scrub_period_seconds
+          and graphdb_scrub_period_seconds > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The data of {{ $labels.instance }} has not been checked for three periods"
       - alert: GraphDBUpgradeHeld
         expr: >-
           max by (job) (graphdb_upgrade_held) == 1

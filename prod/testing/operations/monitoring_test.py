@@ -60,7 +60,7 @@ class MonitoringTest(ClusterTest):
         old.cli("exec", "UNWIND range(1, 3000) AS i CREATE (:P {i: i})")
         new.cli("migrate", "start", "--source", old.addresses())
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
-        new.cli("backup", "start", "--to", f"file:{self.folder()}")  # fails until the cutover
+        new.cli("backup", "start", "--to", f"file:{self.folder()}")  # waits for the cutover
         node = new.nodes[0]
         eventually("the migration is seen", lambda: "migration_lag" in get(node, "/metrics")[1])
         text = get(node, "/metrics")[1]
@@ -73,9 +73,9 @@ class MonitoringTest(ClusterTest):
         new.cli("node", "replace", "node3")
         self.writer(old)
         eventually("every group has a leader again",
-                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6)
+                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6 + 1)
         page = self.browse(node, "status")
-        self.assertEqual(len(re.findall(r'class="leader"', page)), 6)
+        self.assertEqual(len(re.findall(r'class="leader"', page)), 6 + 1)  # with the meta group
         for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
                      "not the primary"):
             self.assertIn(part, page)
