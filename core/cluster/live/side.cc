@@ -113,6 +113,9 @@ SideResult Assign(JobRef job, v1::AssignRole assign) {
                               co_await control::ControlUntil(job, control, settled));
   v1::SideReply reply = Summarize(context, replies);
   if (reply.refused()) co_return reply;
+  if (mode == v1::LIVE_NONE && !GRAPHDB_MUTANT("rule-X7.abort-retires-keys")) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await RetireVoidKeySets(context, replies));
+  }
   if (mode == v1::LIVE_FENCED && !set.role().abandoned()) {
     co_return co_await ReadLastChanges(context, replies, assign.from());
   }

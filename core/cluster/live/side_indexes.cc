@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
@@ -144,6 +145,19 @@ Task<absl::Status> CheckKeepsOwnIndexes(const Context& context, v1::SideState so
       "this cluster has its own ", graph::Describe(lost.front()),
       ", which the migration would remove because the source lacks it; create it on the source ",
       "too, or drop it here and create it after the cutover; nothing was changed"));
+}
+
+Task<absl::Status> RetireVoidKeySets(const Context& context, control::ControlReplies shards) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+  const auto is_void = [&shards](const v1::KeySet& set) {
+    const auto vouches = [&set](const v1::ShardControlReply& shard) {
+      return absl::c_linear_search(shard.key_generations(), set.generation());
+    };
+    // The builder examines the sets that are not complete.
+    return !set.retired() && set.complete_from() != 0 && !absl::c_all_of(shards, vouches);
+  };
+  if (absl::c_none_of(meta.schema().key_sets(), is_void)) co_return absl::OkStatus();
+  co_return co_await schema::RetireKeySets(context);
 }
 
 Task<absl::Status> RevalidateConstraints(const Context& context, v1::LiveRole role) {

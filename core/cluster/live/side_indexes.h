@@ -31,6 +31,11 @@ bool HasIndexesOf(const v1::SideState& primary, const v1::SideState& follower);
 // kFailedPrecondition if following `source` would remove a definition that was created here.
 Task<absl::Status> CheckKeepsOwnIndexes(const control::Context& context, v1::SideState source);
 
+// For a side whose migration has ended. A shard stops vouching for its unique keys when it begins
+// to follow, and an abort may come before the schema says so (rule X7).
+Task<absl::Status> RetireVoidKeySets(const control::Context& context,
+                                     control::ControlReplies shards);
+
 // For a follower that leaves its migration with `role`: its graph may be older or newer than its
 // constraints, so they are validated again.
 Task<absl::Status> RevalidateConstraints(const control::Context& context, v1::LiveRole role);

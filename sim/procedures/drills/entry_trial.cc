@@ -258,6 +258,7 @@ class EntryTrial {
       live_.set_through(set.base());
       live_.set_highest(std::max(live_.highest(), set.base()));
       live_.clear_collect_below();
+      live_.clear_highest_stored();
       return;
     }
     const v1::ShardHold* const base = IntactHold(set.inherit_hold());
@@ -320,7 +321,10 @@ class EntryTrial {
       if (!sent.insert(one).second) continue;
       storage::PackVersion({one.key(), Timestamp(one.ts), one.deleted(), one.value()},
                            copy.mutable_versions());
-      if (accepted && one.ts > live_.through()) versions_.insert(one);
+      if (accepted && one.ts > live_.through()) {
+        versions_.insert(one);
+        live_.set_highest_stored(std::max(live_.highest_stored(), one.ts));
+      }
       v1::RetryRecord& retry = *copy.add_retries();
       retry.set_kind(static_cast<v1::RetryRecord::Kind>(1 + rng_.Below(3)));
       retry.set_session(1 + rng_.Below(2));
