@@ -30,7 +30,7 @@ class ScrubTest(ClusterTest):
         cluster.start()
         cluster.cli("exec", FILL)
         self.assertTrue(cluster.json("cluster", "scrub", "start")["complete"])
-        cluster.cli("raft", "compact")
+        cluster.cli("raft", "snapshot")
         return cluster
 
     def expect_healed(self, cluster, victim):
