@@ -10,14 +10,15 @@ import argparse
 import copy
 import itertools
 import sys
-import threading
 import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
-from prod.testing.compat import analyzers, features, kinds  # noqa: E402
+from prod.testing.compat import analyzers, features, kinds, upgrade_mixed  # noqa: E402
+from prod.testing.compat.upgrade_history import History  # noqa: E402
+from prod.testing.compat.upgrade_writer import Writer  # noqa: E402
 from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # noqa: E402
                                          expect_equal, retry)
 
@@ -26,6 +27,7 @@ _NEW_CLUSTER_VERSION = 10
 _SWITCH_SECONDS = 5  # within which a version that is not held would rise
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
 _KINDS_CLUSTER_VERSION = 8  # the same for kinds.py and analyzers.py
+_HISTORY_CLUSTER_VERSION = 9  # has the continuous backup and the change feed
 
 
 def with_cli(cluster: Cluster, programs: Programs) -> Cluster:
@@ -33,70 +35,6 @@ def with_cli(cluster: Cluster, programs: Programs) -> Cluster:
     view = copy.copy(cluster)
     view.programs = programs
     return view
-
-
-class Writer(threading.Thread):
-    """Creates numbered pairs of nodes, updates each pair and deletes every third one.
-
-    `allowed` maps each number to the states that it may be in: None (absent), 0 (created)
-    or 1 (updated). An acknowledged write leaves one state; a failed one adds its own.
-    """
-
-    def __init__(self, cluster: Cluster, label: str) -> None:
-        super().__init__()
-        self.cluster = cluster
-        self.addresses = cluster.addresses()  # including those of nodes that will be stopped
-        self.label = label
-        self.allowed: dict[int, set[int | None]] = {}
-        self.acknowledged = 0
-        self.failed = 0
-        self.stopping = threading.Event()
-
-    def _write(self, number: int, state: int | None, statement: str) -> bool:
-        try:
-            self.cluster.cli("--timeout", 20, "exec", statement, at=self.addresses)
-        except Failure:
-            self.allowed.setdefault(number, {None}).add(state)
-            self.failed += 1
-            return False
-        self.allowed[number] = {state}
-        self.acknowledged += 1
-        return True
-
-    def run(self) -> None:
-        for number in itertools.count():
-            if self.stopping.is_set():
-                return
-            pair = f"(a:{self.label} {{number: {number}}})-[r:PAIR]->(b:Other)"
-            steps: list[tuple[int | None, str]] = [
-                (0, f"CREATE {pair} SET a.state = 0, b.state = 0"),
-                (1, f"MATCH {pair} SET a.state = 1, b.state = 1"),
-            ]
-            if number % 3 == 0:
-                steps.append((None, f"MATCH {pair} DELETE r, a, b"))
-            for state, statement in steps:
-                if not self._write(number, state, statement):
-                    break
-
-    def wait_for(self, writes: int) -> None:
-        goal = self.acknowledged + writes
-
-        def reached() -> None:
-            if self.acknowledged < goal:
-                raise Failure(f"{self.label}: {self.acknowledged} of {goal} writes acknowledged")
-        retry(60 + writes, reached)
-
-    def verify(self, cluster: Cluster, node: Node) -> None:
-        rows = cluster.rows(f"MATCH (a:{self.label}) OPTIONAL MATCH (a)-[:PAIR]->(b) "
-                            "RETURN a.number, a.state, b.state", at=node.client)
-        states = {number: state for number, state, _ in rows}
-        expect_equal(f"{self.label}: rows without duplicates", len(states), len(rows))
-        expect_equal(f"{self.label}: half-written pairs", [r for r in rows if r[1] != r[2]], [])
-        for number in self.allowed.keys() | states.keys():
-            allowed = self.allowed.get(number, {None})
-            if states.get(number) not in allowed:
-                raise Failure(f"{self.label} {number} through {node.name}: "
-                              f"state {states.get(number)}, expected one of {allowed}")
 
 
 def cluster_version(new: Cluster, node: Node) -> int:
@@ -109,37 +47,87 @@ def wait_for_version(new: Cluster, version: int) -> None:
                                        cluster_version(new, node), version))
 
 
-def roll(old: Cluster, new: Cluster, old_version: int, writers: list[Writer], writes: int) -> None:
-    def keep_writing() -> None:
-        for writer in writers:
-            writer.wait_for(writes)
+class Roll:
+    """The upgrade of the running nodes, with every way back that the manual allows."""
 
-    def replace(node: Node, side: Cluster) -> None:
+    def __init__(self, old: Cluster, new: Cluster, old_version: int, writes: int) -> None:
+        self.old, self.new, self.old_version, self.writes = old, new, old_version, writes
+        self.writers = [Writer(old, "OldClient"), Writer(new, "NewClient")]
+        self.history = History(old, new) if old_version >= _HISTORY_CLUSTER_VERSION else None
+
+    def _keep_writing(self) -> None:
+        for writer in self.writers:
+            writer.wait_for(self.writes)
+
+    def _switch(self, node: Node, side: Cluster) -> None:
         node.stop()
-        keep_writing()
+        self._keep_writing()
+        upgrade_mixed.check_outage(self.new, node)
         node.server = side.programs.server
-        old.more = lambda _: {"upgrade": {"hold": True}} if side is new else {}
-        old.configure(node)
+        self.old.more = lambda _: {"upgrade": {"hold": True}} if side is self.new else {}
+        self.old.configure(node)
         node.start()
-        old.wait_healthy(*old.nodes)
-        keep_writing()
+        self.old.wait_healthy(*self.old.nodes)
+        self._keep_writing()
+        upgrade_mixed.check_health(self.old, self.new)
+        if self.history:
+            self.history.read_feed(side, node)
         print(f"{node.name} runs {node.server}", flush=True)
 
-    keep_writing()
-    first, second, third = old.nodes
-    # A node can go back to the old program as long as the cluster version has not risen.
-    for node, side in ((third, new), (third, old), (third, new), (second, new)):
-        replace(node, side)
-    expect_equal("cluster version with one old node", cluster_version(new, third), old_version)
-    replace(first, new)
-    new.cli("cluster", "upgrade", "hold")
-    for side in (old, new):
-        time.sleep(_SWITCH_SECONDS)
-        expect_equal("held cluster version", cluster_version(new, third), old_version)
-        replace(first, side)
-    new.cli("cluster", "upgrade", "finalize")
-    wait_for_version(new, _NEW_CLUSTER_VERSION)
-    keep_writing()
+    def _use_mixed_cluster(self, name: str) -> None:
+        """Only the second node is ever replaced. The others keep the bytes that their own programs
+        wrote for each log entry, so that the scrub compares those.
+        """
+        if self.old_version >= _FEATURES_CLUSTER_VERSION:
+            upgrade_mixed.write_variety(self.new, name, self.old_version >= _KINDS_CLUSTER_VERSION)
+            upgrade_mixed.replace_node(self.new, self.new.nodes[1])
+        upgrade_mixed.check_snapshots(self.old, self.new)
+        self._keep_writing()
+        if self.history:
+            self.history.check_backup(name)
+        print(f"the mixed cluster works: {name}", flush=True)
+
+    def _roll(self) -> None:
+        old, new = self.old, self.new
+        self._keep_writing()
+        first, second, third = old.nodes
+        # A node can go back to the old program as long as the cluster version has not risen.
+        for side in (new, old, new):
+            self._switch(third, side)
+        self._use_mixed_cluster("one_new")
+        self._switch(second, new)
+        self._use_mixed_cluster("one_old")
+        expect_equal("cluster version with one old node", cluster_version(new, third),
+                     self.old_version)
+        self._switch(first, new)
+        new.cli("cluster", "upgrade", "hold")
+        # The node then returns to the old program with the record of a scrub in its identity file.
+        if self.old_version >= _FEATURES_CLUSTER_VERSION:
+            upgrade_mixed.check_scrub(new)
+        for side in (old, new):
+            time.sleep(_SWITCH_SECONDS)
+            expect_equal("held cluster version", cluster_version(new, third), self.old_version)
+            if self.history:
+                self.history.check_backup(f"held_before_{'old' if side is old else 'new'}")
+            self._switch(first, side)
+        new.cli("cluster", "upgrade", "finalize")
+        wait_for_version(new, _NEW_CLUSTER_VERSION)
+        self._keep_writing()
+
+    def run(self) -> None:
+        for writer in self.writers:
+            writer.start()
+        try:
+            self._roll()
+        finally:
+            for writer in self.writers:
+                writer.stopping.set()
+            for writer in self.writers:
+                writer.join()
+        for writer, node in itertools.product(self.writers, self.new.nodes):
+            writer.verify(self.new, node)
+        if self.history:
+            self.history.finish(self.writers)
 
 
 def check_old_cli(old: Cluster, new: Cluster) -> None:
@@ -166,18 +154,8 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
     if has_kinds:
         features.execute(old, kinds.FIRST_STATEMENTS + kinds.LATER_STATEMENTS)
         analyzers.create(old)
-    writers = [Writer(old, "OldClient"), Writer(new, "NewClient")]
-    for writer in writers:
-        writer.start()
-    try:
-        roll(old, new, old_version, writers, writes)
-    finally:
-        for writer in writers:
-            writer.stopping.set()
-        for writer in writers:
-            writer.join()
-    for writer, node in itertools.product(writers, new.nodes):
-        writer.verify(new, node)
+    roll = Roll(old, new, old_version, writes)
+    roll.run()
     if has_features:
         features.check_indexes_and_values(new)
         features.check_users(new)
@@ -189,8 +167,9 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
     new.kill()
     new.start()
     expect_equal("digest after a restart", new.digest(), before)
-    return (f"{sum(writer.acknowledged for writer in writers)} writes acknowledged, "
-            f"{sum(writer.failed for writer in writers)} failed, none lost; replicas equal; "
+    upgrade_mixed.check_scrub(new)
+    return (f"{sum(writer.acknowledged for writer in roll.writers)} writes acknowledged, "
+            f"{sum(writer.failed for writer in roll.writers)} failed, none lost; replicas equal; "
             f"cluster version {_NEW_CLUSTER_VERSION}")
 
 
