@@ -106,6 +106,7 @@ Task<absl::StatusOr<v1::MetaStateView>> DropHold(const control::Context& context
   const Edit forget = [&](const v1::MetaStateView&, v1::BackupState* state) {
     if (state->hold().id() != hold.id()) return absl::OkStatus();
     state->clear_hold();
+    state->clear_waiting();  // release 775458e leaves it set when it takes a hold
     if (gap.empty() || !state->running()) return absl::OkStatus();
     state->set_gaps(state->gaps() + 1);
     state->set_last_gap(gap);
