@@ -215,7 +215,13 @@ absl::StatusOr<std::optional<FolderMarker>> ReadMarker(const std::string& folder
   }
   std::string text(kMarkerBytesMax, '\0');
   text.resize(std::fread(text.data(), 1, text.size(), in));
+  const int error = std::ferror(in) != 0 ? errno : 0;
   std::fclose(in);
+  if (error != 0) {
+    const std::string why = absl::StrCat("cannot read ", file, ": ", std::strerror(error));
+    // A bad sector is damage, so that a rebuild may set the folder aside.
+    return error == EIO ? absl::DataLossError(why) : absl::FailedPreconditionError(why);
+  }
   GRAPHDB_ASSIGN_OR_RETURN(FolderMarker marker, DecodeMarker(text, file));
   return std::optional<FolderMarker>(std::move(marker));
 }

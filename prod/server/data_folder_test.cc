@@ -55,6 +55,14 @@ TEST_F(DataFolderTest, TheMarkerHasItsDocumentedForm) {
             absl::StatusCode::kDataLoss);
 }
 
+// A folder can be opened like a file, but every read of it fails.
+TEST_F(DataFolderTest, AMarkerThatCannotBeReadIsNotTakenForItsContents) {
+  std::filesystem::create_directories(absl::StrCat(root_, "/data/", kMarkerName));
+  const absl::Status status = ReadMarker(root_ + "/data").status();
+  EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+  EXPECT_THAT(status.message(), HasSubstr("cannot read "));
+}
+
 TEST_F(DataFolderTest, OpensAgainAndLocks) {
   {
     const absl::StatusOr<DataFolder> folder = DataFolder::Open(ConfigOf("a"));
