@@ -95,18 +95,16 @@ absl::Status CopyCheck::NotePage(ShardId shard, storage::Tag tag, const v1::Read
 
 absl::Status CopyCheck::CompareCounts(ShardId shard) const {
   const v1::CopyTally::Shard& tally = tally_.shards(shard.value());
-  std::string finding;
-  if (extent_ != Extent::kRelationships && tally.nodes() != tally.counted_nodes()) {
-    finding = CountFinding(shard, "nodes", tally.nodes(), tally.counted_nodes());
-  } else if (extent_ != Extent::kNodes && tally.relationships() != tally.counted_relationships()) {
-    finding =
-        CountFinding(shard, "relationships", tally.relationships(), tally.counted_relationships());
-  } else {
-    return absl::OkStatus();
-  }
   std::vector<std::string> suspects;
   for (const uint32_t node : tally.servers()) suspects.push_back(context_.NodeName(NodeId(node)));
-  return DamageError(suspects, finding);
+  if (extent_ != Extent::kRelationships && tally.nodes() != tally.counted_nodes()) {
+    return MiscountError(suspects, shard, "nodes", tally.nodes(), tally.counted_nodes());
+  }
+  if (extent_ != Extent::kNodes && tally.relationships() != tally.counted_relationships()) {
+    return MiscountError(suspects, shard, "relationships", tally.relationships(),
+                         tally.counted_relationships());
+  }
+  return absl::OkStatus();
 }
 
 // A difference is only a reason to verify the files, because the graph itself may have incomplete
@@ -128,7 +126,7 @@ Task<absl::StatusOr<bool>> CopyCheck::Conclude() {
       }
       if ((shard.counted() && has_all_keys) || GRAPHDB_MUTANT("rule-K1.copy-files")) continue;
       for (const uint32_t node : shard.servers()) {
-        AddVerification(NodeId(node), tally_.mutable_verifications());
+        AddVerification(NodeId(node), ShardId(number), tally_.mutable_verifications());
       }
     }
     tally_.set_compared(true);

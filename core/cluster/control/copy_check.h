@@ -9,8 +9,8 @@
 // Invariants:
 //   1. The second source is each shard's counts at the copy's timestamp. They are read first,
 //      because a shard can tell them only for a recent timestamp (rule X4).
-//   2. If a shard has none, every node that served one of its pages verifies its files, after the
-//      last page. Nodes of a release without this rule are not asked.
+//   2. If a shard has none, every node that served one of its pages verifies the files with the
+//      shard's elements, after the last page. Nodes of a release without this rule are not asked.
 //   3. A mismatch stops no node, because pages and counts may come from different replicas.
 //
 // Deterministic thread only.

@@ -64,8 +64,9 @@ absl::Status CheckLiveDigest(const env::KvReader& reader, const std::string& nod
 
 }  // namespace
 
-ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, ShardId shard,
+ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, const GroupHost& group,
                            const v1::ShardRequest& request, ShardAnswer answer) {
+  const ShardId shard = group.group();
   if (request.read().for_copy()) {
     return [&options, answer = std::move(answer)](v1::ShardResponse response) mutable {
       if (response.has_read()) response.mutable_read()->set_served_by(options.self.value() + 1);
@@ -73,16 +74,20 @@ ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, ShardId sh
     };
   }
   if (request.has_changes() && !GRAPHDB_MUTANT("rule-K1.change-log")) {
-    return [&options, &env, shard, range = request.changes(),
+    return [&options, &env, &group, shard, range = request.changes(),
             answer = std::move(answer)](v1::ShardResponse response) mutable {
       if (const std::optional<v1::ReadChanges> rest = RestAfterGap(range, response)) {
         const absl::Status stored = CheckFirstChange(env.kv, OwnNodeName(options), shard, *rest);
-        if (!stored.ok()) return env.process.Halt(stored);
+        if (!stored.ok()) {
+          group.NoteContradiction(stored);
+          response.Clear();
+          response.set_status(v1::SHARD_BUSY);  // the next leader may have the record
+          response.set_message(std::string(stored.message()));
+        }
       }
       answer(std::move(response));
     };
   }
-  // The digest is stored state, so stopping the node would only make it stop again after a restart.
   if (request.control().live_role().role().mode() == v1::LIVE_FENCED &&
       !GRAPHDB_MUTANT("rule-K1.live-digest")) {
     return [&options, &env, shard, answer = std::move(answer)](v1::ShardResponse response) mutable {

@@ -8,6 +8,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "core/cluster/api/node_options.h"
+#include "core/cluster/replica/group_host.h"
 #include "core/env/env.h"
 #include "proto/shard.pb.h"
 
@@ -17,10 +18,11 @@ using ShardAnswer = absl::AnyInvocable<void(v1::ShardResponse)>;
 
 // Returns `answer`, preceded by what `request` needs:
 //   - A read for a copy names this node.
-//   - A page of the change log that lacks a stored record halts the process instead of leaving.
+//   - A page of the change log that lacks a stored record is replaced by a refusal that names
+//     the damage, and `group` is told.
 //   - The reply to a control entry says if the digest of a live migration contradicts the counts.
-// `options` and `env` outlive the result.
-ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, ShardId shard,
+// `options`, `env` and `group` outlive the result.
+ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, const GroupHost& group,
                            const v1::ShardRequest& request, ShardAnswer answer);
 
 }  // namespace graphdb::cluster

@@ -35,11 +35,10 @@ absl::StatusOr<std::optional<ElementTotals>> StoredTotals(const env::KvReader& r
 absl::Status CompareTotals(const std::string& node, ShardId shard, const ElementTotals& found,
                            const ElementTotals& counted) {
   if (found.nodes != counted.nodes) {
-    return DamageError({node}, CountFinding(shard, "nodes", found.nodes, counted.nodes));
+    return MiscountError({node}, shard, "nodes", found.nodes, counted.nodes);
   }
   if (found.relationships == counted.relationships) return absl::OkStatus();
-  return DamageError(
-      {node}, CountFinding(shard, "relationships", found.relationships, counted.relationships));
+  return MiscountError({node}, shard, "relationships", found.relationships, counted.relationships);
 }
 
 class CountingReader::Iterator final : public env::KvIterator {
@@ -109,13 +108,17 @@ void CountingReader::Note(absl::string_view key, absl::string_view value) const 
   ++(tag == storage::Tag::kNode ? found_.nodes : found_.relationships);
 }
 
-absl::StatusOr<bool> CountingReader::CompareCounts() const {
-  if (group_ == kMetaGroup) return false;
+absl::StatusOr<std::optional<ElementTotals>> CountingReader::Counted() const {
+  if (group_ == kMetaGroup) return std::nullopt;
   GRAPHDB_ASSIGN_OR_RETURN(
       const auto state,
       shard::GetRecord<v1::ShardStateRecord>(*snapshot_, "shard state", shard::StateKey(group_)));
-  if (!state.has_value()) return false;
-  GRAPHDB_ASSIGN_OR_RETURN(const auto counted, StoredTotals(*snapshot_, group_, *state));
+  if (!state.has_value()) return std::nullopt;
+  return StoredTotals(*snapshot_, group_, *state);
+}
+
+absl::StatusOr<bool> CountingReader::CompareCounts() const {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto counted, Counted());
   if (!counted.has_value()) return false;
   GRAPHDB_RETURN_IF_ERROR(CompareTotals(node_, group_, found_, *counted));
   return true;

@@ -7,7 +7,8 @@
 //
 // Invariants:
 //   1. It counts the newest version of each key, as the stored counts do, so the result depends on
-//      no timestamp, intent or journal. A mismatch proves that this replica is damaged.
+//      no timestamp, intent or journal. A mismatch proves that this replica is damaged, but not
+//      that any other is better.
 //   2. The pass must reach each key at its newest version and must not return to an earlier key.
 //      ScanAt does so, also in pages.
 //
@@ -52,6 +53,9 @@ class CountingReader final : public env::KvReader {
   // For reads that are no part of the pass.
   const env::KvReader& uncounted() const { return *snapshot_; }
 
+  const ElementTotals& found() const { return found_; }
+  // As StoredTotals.
+  absl::StatusOr<std::optional<ElementTotals>> Counted() const;
   // False if the group has no counts, so that the caller must verify the files instead.
   absl::StatusOr<bool> CompareCounts() const;
   // After a pass over all keys of the group: it must have met the records that point reads find.

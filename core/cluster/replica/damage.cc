@@ -30,9 +30,13 @@ absl::Status DamageError(const std::vector<std::string>& suspects, absl::string_
                                           remedy, ", or restore a backup if no replica is intact"));
 }
 
-std::string CountFinding(ShardId shard, absl::string_view what, uint64_t found, uint64_t counted) {
-  return absl::StrCat("a scan of ", GroupText(shard), " found ", found, " ", what,
-                      ", but the shard has counted ", counted);
+absl::Status MiscountError(const std::vector<std::string>& suspects, ShardId shard,
+                           absl::string_view what, uint64_t found, uint64_t counted) {
+  const absl::Status damage = DamageError(
+      suspects, absl::StrCat("a scan of ", GroupText(shard), " found ", found, " ", what,
+                             ", but the shard has counted ", static_cast<int64_t>(counted)));
+  return absl::DataLossError(absl::StrCat(
+      damage.message(), "; `graphdb-cli shard repair --recount` accepts a loss on all replicas"));
 }
 
 absl::Status FileCheckError(const std::string& node, const absl::Status& verified) {

@@ -22,8 +22,10 @@ std::string OwnNodeName(const NodeOptions& options);
 // is empty if their names are unknown.
 absl::Status DamageError(const std::vector<std::string>& suspects, absl::string_view finding);
 
-// `what` is "nodes" or "relationships".
-std::string CountFinding(ShardId shard, absl::string_view what, uint64_t found, uint64_t counted);
+// A DamageError that also names the way out if all replicas have the same loss. `what` is "nodes"
+// or "relationships".
+absl::Status MiscountError(const std::vector<std::string>& suspects, ShardId shard,
+                           absl::string_view what, uint64_t found, uint64_t counted);
 
 // For the result of KvEngine::Verify. Any error but damage becomes kUnavailable.
 absl::Status FileCheckError(const std::string& node, const absl::Status& verified);

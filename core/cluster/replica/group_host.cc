@@ -93,6 +93,7 @@ void GroupHost::Reset() {
   applied_ = {};
   engine_durable_ = leader_commit_ = LogIndex(0);
   routes_.clear();
+  contradiction_ = absl::OkStatus();
   halted_ = false;
   ++generation_;
 }

@@ -97,6 +97,11 @@ class GroupHost {
   void Restrict(bool may_serve, bool may_send_snapshots);
   bool muted() const { return running() && led_ && (!may_serve_ || deposed_); }
 
+  // A read has shown that the replica contradicts itself (rule K1). The node does not stop, because
+  // all replicas may have the same fault. The scrubber takes the finding, and has them compared.
+  void NoteContradiction(const absl::Status& finding) const { contradiction_ = finding; }
+  absl::Status TakeContradiction() const { return std::exchange(contradiction_, {}); }
+
   // The engine holds everything of this group through `through` durably.
   void OnEngineDurable(LogIndex through);
   // Lets go of entries that are applied and durable in the engine, but for the last `keep`
@@ -185,6 +190,8 @@ class GroupHost {
   bool deposed_ = false;    // the machine has ceased to lead in this term
   bool may_serve_ = true;
   bool may_send_snapshots_ = true;
+  Instant no_snapshots_before_;
+  mutable absl::Status contradiction_;
   Term led_term_;
   FlatMap<ReplicaId, NodeId> routes_;  // whom we heard from, beside the config
   Fifo<raft::ReadState> reads_;        // given, not applied so far yet; as commit, they rise

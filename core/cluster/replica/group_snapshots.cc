@@ -12,6 +12,12 @@
 #include "core/raft/codec.h"
 
 namespace graphdb::cluster {
+namespace {
+
+// Named limit "copy.damaged_transfer_pause". Each attempt reads and sends the whole shard.
+constexpr Duration kPauseAfterDamagedTransfer = Duration::Seconds(30);
+
+}  // namespace
 
 void GroupHost::Restrict(bool may_serve, bool may_send_snapshots) {
   may_send_snapshots_ = may_send_snapshots;
@@ -33,7 +39,9 @@ void GroupHost::FailSnapshotLater(ReplicaId to) {
 }
 
 void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
-  if (!may_send_snapshots_) return FailSnapshotLater(request.to);
+  if (!may_send_snapshots_ || env_.clock.Monotonic() < no_snapshots_before_) {
+    return FailSnapshotLater(request.to);
+  }
   // One at a time to each node. A transfer to a store that has been replaced gives way.
   const auto under_way = senders_.find(request.node);
   if (under_way != senders_.end() && under_way->second->transfer().to_replica == request.to) return;
@@ -58,7 +66,12 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   const uint64_t id = transfer.id;
   auto sender = std::make_unique<SnapshotSender>(
       env_, link_, std::move(transfer), env_.kv.Snapshot(), machine_->OwnedRanges(),
-      [this, node, replica, id](bool installed) {
+      [this, node, replica, id](const absl::Status& result) {
+        const bool installed = result.ok();
+        if (absl::IsDataLoss(result)) {
+          NoteContradiction(result);
+          no_snapshots_before_ = env_.clock.Monotonic() + kPauseAfterDamagedTransfer;
+        }
         // After this event: the sender is still on the stack.
         env_.scheduler.Post("snapshot.sent", [this, node, replica, id, installed] {
           const auto ended = senders_.find(node);

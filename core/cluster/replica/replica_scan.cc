@@ -11,7 +11,6 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
-#include "core/cluster/replica/counting_reader.h"
 #include "core/cluster/replica/damage.h"
 #include "core/env/workers.h"
 #include "core/graph/element_digest.h"
@@ -151,8 +150,28 @@ Task<absl::StatusOr<uint64_t>> ReplicaScan::CountDangling(const env::KvReader& r
   co_return dangling;
 }
 
-Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awaited,
-                                                      bool structure) {
+absl::Status ReplicaScan::CheckCounts(const CountingReader& reader, bool recount,
+                                      v1::ShardStats* stats) const {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<ElementTotals> counted, reader.Counted());
+  stats->set_uncounted(!counted.has_value());
+  if (!counted.has_value()) return absl::OkStatus();
+  absl::Status equal = CompareTotals(node_, group_.group(), reader.found(), *counted);
+  if (equal.ok()) return equal;
+  if (!recount) {
+    group_.NoteContradiction(equal);
+    return equal;
+  }
+  v1::Miscount& miscount = *stats->mutable_miscount();
+  miscount.set_shard(group_.group().value());
+  miscount.set_found_nodes(static_cast<int64_t>(reader.found().nodes));
+  miscount.set_counted_nodes(static_cast<int64_t>(counted->nodes));
+  miscount.set_found_relationships(static_cast<int64_t>(reader.found().relationships));
+  miscount.set_counted_relationships(static_cast<int64_t>(counted->relationships));
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awaited, bool structure,
+                                                      bool recount) {
   const CountingReader reader(env_.kv.Snapshot(), group_.group(), node_);
   const absl::StatusOr<std::optional<AppliedRecord>> applied = ReadApplied(reader, group_.group());
   if (!applied.ok()) co_return applied.status();
@@ -169,10 +188,7 @@ Task<absl::StatusOr<v1::ShardStats>> ReplicaScan::Run(std::function<bool()> awai
   }
   v1::ShardStats stats;
   if (!GRAPHDB_MUTANT("rule-K1.scan-counts")) {
-    const absl::StatusOr<bool> confirmed = reader.CompareCounts();
-    if (absl::IsDataLoss(confirmed.status())) StopAfterAnswering(env_, confirmed.status());
-    if (!confirmed.ok()) co_return confirmed.status();
-    stats.set_uncounted(!*confirmed);
+    GRAPHDB_CO_RETURN_IF_ERROR(CheckCounts(reader, recount, &stats));
   }
   stats.set_shard(group_.group().value());
   stats.set_nodes(scan.result().nodes);

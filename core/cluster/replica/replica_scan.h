@@ -19,6 +19,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/base/hash128.h"
+#include "core/cluster/replica/counting_reader.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/topology/router.h"
 #include "core/env/task.h"
@@ -45,10 +46,13 @@ class ReplicaScan {
   Task<absl::Status> SettleOnLeader(bool copied);
   Task<absl::Status> WaitApplied(LogIndex index);
   // kCancelled as soon as nobody waits for it. `structure` is as in StatsRequest. If the scan
-  // contradicts the maintained counts, the result is kDataLoss and the node stops soon afterwards.
-  Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited, bool structure = false);
+  // contradicts the maintained counts, the group's host is told and the result is kDataLoss. A scan
+  // for a `recount` only reports the numbers.
+  Task<absl::StatusOr<v1::ShardStats>> Run(std::function<bool()> awaited, bool structure = false,
+                                           bool recount = false);
 
  private:
+  absl::Status CheckCounts(const CountingReader& reader, bool recount, v1::ShardStats* stats) const;
   // Of transactions that may still commit at or below the timestamp.
   absl::StatusOr<bool> HasIntents() const;
   // The timestamp to scan at, given the shard's state.

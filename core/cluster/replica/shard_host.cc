@@ -94,7 +94,7 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witne
     AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
   }
   const uint64_t id = ++last_request_;
-  replies_.Insert(id, WithCopyChecks(options_, env_, group_.group(), request, std::move(reply)));
+  replies_.Insert(id, WithCopyChecks(options_, env_, group_, request, std::move(reply)));
   const std::optional<LogIndex> read_index =
       request.has_read() ? group_.ReadIndexWith(witness) : std::nullopt;
   Step(txn::shard_event::Request{id, std::move(request), read_index});

@@ -172,7 +172,9 @@ void SnapshotSender::VerifyFiles() {
   env_.kv.Verify(std::move(what), [this, alive = alive_](const absl::Status& verified) {
     if (!*alive || done_ == nullptr) return;
     env_.scheduler.Cancel(timer_);
-    if (!verified.ok()) return Fail(FileCheckError(transfer_.from_name, verified));
+    const absl::Status error = FileCheckError(transfer_.from_name, verified);
+    if (absl::IsDataLoss(error)) return env_.process.Halt(error);
+    if (!error.ok()) return Fail(error);
     unverified_end_.reset();
     reading_ = false;
     ReadNext();
@@ -187,11 +189,10 @@ void SnapshotSender::KeepAlive() {
 }
 
 void SnapshotSender::Fail(const absl::Status& why) {
-  if (absl::IsDataLoss(why)) return env_.process.Halt(why);
   env_.log.Log(
-      env::LogLevel::kWarning, "cluster",
+      absl::IsDataLoss(why) ? env::LogLevel::kError : env::LogLevel::kWarning, "cluster",
       absl::StrCat(GroupText(transfer_.group), ": a snapshot was not sent: ", why.message()));
-  Finish(false);
+  Finish(why);
 }
 
 void SnapshotSender::Send(const Piece& piece) {
@@ -208,7 +209,7 @@ void SnapshotSender::AwaitAck() {
     if (++resends_ > (resumes ? kResumedResendsMax : kSnapshotResendsMax)) {
       GRAPHDB_CHECK_SIM(env_.clock.Monotonic() - moved_ >= kSilentMin)
           << "a snapshot that gets on is given up, at byte " << acknowledged_;
-      return Finish(false);
+      return Finish(absl::DeadlineExceededError("the receiver does not answer"));
     }
     for (const Piece& piece : unacknowledged_) Send(piece);
     AwaitAck();
@@ -217,7 +218,8 @@ void SnapshotSender::AwaitAck() {
 
 void SnapshotSender::OnAck(const v1::SnapshotAck& ack) {
   if (ack.snapshot() != transfer_.id || done_ == nullptr) return;
-  if (ack.installed() || ack.refused()) return Finish(ack.installed());
+  if (ack.installed()) return Finish(absl::OkStatus());
+  if (ack.refused()) return Finish(absl::AbortedError("the receiver has refused it"));
   if (unacknowledged_.empty() || ack.offset() < unacknowledged_.front().end) return;
   resends_ = 0;
   if (unacknowledged_.front().message.last()) return;  // the receiver installs and then says so
@@ -232,10 +234,10 @@ void SnapshotSender::OnAck(const v1::SnapshotAck& ack) {
   ReadNext();
 }
 
-void SnapshotSender::Finish(bool installed) {
+void SnapshotSender::Finish(const absl::Status& result) {
   env_.scheduler.Cancel(timer_);
   if (done_ == nullptr) return;
-  std::exchange(done_, nullptr)(installed);  // may destroy this object
+  std::exchange(done_, nullptr)(result);  // may destroy this object
 }
 
 }  // namespace graphdb::cluster

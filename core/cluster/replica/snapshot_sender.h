@@ -7,11 +7,12 @@
 // Invariants:
 //   1. At most `window` pieces are unacknowledged, and only one until the receiver
 //      has acknowledged the first. After a silence, all of them are sent again.
-//   2. `done` is called exactly once: true when the receiver has installed.
+//   2. `done` is called exactly once: with OK when the receiver has installed, and with kDataLoss
+//      if the stream contradicts the shard's counts or records.
 //   3. However often pieces are lost, who gets on is not given up.
 //   4. The last piece, without which nothing is installed, is sent only after the stream has been
 //      checked against the shard's counts or, without counts, the engine's files have been verified
-//      (rule K1). Damage halts the process.
+//      (rule K1). A damaged file halts the process.
 //
 // Bytes of the stream: for every key in order, varint length and key, varint
 // length and value. Deterministic thread only.
@@ -53,7 +54,7 @@ struct SnapshotTransfer {
 
 class SnapshotSender {
  public:
-  using Done = absl::AnyInvocable<void(bool installed)>;
+  using Done = absl::AnyInvocable<void(const absl::Status& result)>;
 
   SnapshotSender(env::Env& env, PeerLink& link, SnapshotTransfer transfer,
                  std::unique_ptr<env::KvReader> reader, std::vector<storage::KeyRange> ranges,
@@ -81,7 +82,7 @@ class SnapshotSender {
   void Fail(const absl::Status& why);
   void Send(const Piece& piece);
   void AwaitAck();
-  void Finish(bool installed);
+  void Finish(const absl::Status& result);
 
   env::Env& env_;
   PeerLink& link_;

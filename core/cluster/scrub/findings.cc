@@ -28,6 +28,21 @@ std::string PrevailingHash(const std::map<std::string, int>& votes) {
   return best;
 }
 
+// The versions that are known to contradict themselves, if some replica has another one.
+std::set<std::string> RefutedHashes(const std::vector<Testimony>& testimonies) {
+  std::set<std::string> refuted;
+  for (const auto& [node, digest] : testimonies) {
+    if (digest.state() == v1::ReplicaDigest::DONE && digest.doubted())
+      refuted.insert(digest.hash());
+  }
+  const auto is_better = [&refuted](const Testimony& one) {
+    return one.digest.state() == v1::ReplicaDigest::DONE && !one.digest.blamed() &&
+           !refuted.contains(one.digest.hash());
+  };
+  if (absl::c_none_of(testimonies, is_better)) refuted.clear();
+  return refuted;
+}
+
 const v1::NodeScrub::Held* FindHeld(const v1::NodeScrub& node, uint32_t group) {
   const auto held =
       absl::c_find_if(node.replicas(), [group](const auto& one) { return one.group() == group; });
@@ -117,15 +132,19 @@ std::string DisputeText(const v1::ReplicaCheck& check) {
 }
 
 v1::ReplicaCheck Judge(const std::vector<Testimony>& testimonies) {
+  const std::set<std::string> refuted = RefutedHashes(testimonies);
+  const auto may_vote = [&refuted](const v1::ReplicaDigest& digest) {
+    return !digest.blamed() && !refuted.contains(digest.hash());
+  };
   std::map<std::string, int> votes;
   for (const auto& [node, digest] : testimonies) {
-    if (digest.state() == v1::ReplicaDigest::DONE && !digest.blamed()) ++votes[digest.hash()];
+    if (digest.state() == v1::ReplicaDigest::DONE && may_vote(digest)) ++votes[digest.hash()];
   }
   const std::string right = PrevailingHash(votes);
   v1::ReplicaCheck check;
   for (const auto& [node, digest] : testimonies) {
     const bool done = digest.state() == v1::ReplicaDigest::DONE;
-    if (digest.state() == v1::ReplicaDigest::DAMAGED || (digest.blamed() && right.empty())) {
+    if (digest.state() == v1::ReplicaDigest::DAMAGED || (!may_vote(digest) && right.empty())) {
       check.add_excluded(node);
     } else if (!done) {
       check.add_missing(node);

@@ -33,6 +33,7 @@ struct Testimony {
 
 // Fills the lists of a check. A replica is blamed only if it differs from at least two that agree
 // and outnumber every other version (rule D1). Replicas that were blamed before do not count.
+// Neither does a version that contradicts itself, as long as there is another one.
 v1::ReplicaCheck Judge(const std::vector<Testimony>& testimonies);
 
 // OK if every group in which `store` votes has a majority of running, intact and undisputed

@@ -12,7 +12,7 @@ namespace {
 
 // A letter is a hash, and a capital the same hash on a replica that was blamed before. '-' is a
 // node that is down, and '!' one with damaged files. Nodes are numbered from 1.
-std::string VerdictOn(const std::string& replicas) {
+std::string VerdictOn(const std::string& replicas, size_t doubted_node = 0) {
   std::vector<Testimony> testimonies;
   for (const char replica : replicas) {
     Testimony& one = testimonies.emplace_back();
@@ -21,6 +21,7 @@ std::string VerdictOn(const std::string& replicas) {
     one.digest.set_state(replica == '!' ? v1::ReplicaDigest::DAMAGED : v1::ReplicaDigest::DONE);
     one.digest.set_hash(std::string(1, static_cast<char>(replica | ' ')));
     one.digest.set_blamed(replica < 'a');
+    one.digest.set_doubted(testimonies.size() == doubted_node);
   }
   const v1::ReplicaCheck check = Judge(testimonies);
   return absl::StrCat("equal ", absl::StrJoin(check.equal(), ""), ", differing ",
@@ -43,6 +44,14 @@ TEST(JudgeTest, ReplicasThatWereBlamedHaveNoVoteButCanBeCleared) {
   EXPECT_EQ(VerdictOn("BBa--"), "equal 3, differing , disputed ");
   EXPECT_EQ(VerdictOn("Aaa"), "equal 123, differing , disputed ");
   EXPECT_EQ(VerdictOn("Baa"), "equal 23, differing 1, disputed ");
+}
+
+TEST(JudgeTest, AVersionThatContradictsItselfNeverPrevailsOverAnother) {
+  EXPECT_EQ(VerdictOn("aaa", 1), "equal 123, differing , disputed ");
+  EXPECT_EQ(VerdictOn("baa", 1), "equal 23, differing 1, disputed ");
+  EXPECT_EQ(VerdictOn("ba-", 1), "equal 2, differing , disputed ");
+  EXPECT_EQ(VerdictOn("bba", 1), "equal 3, differing , disputed ");
+  EXPECT_EQ(VerdictOn("bac", 1), "equal , differing , disputed 23");
 }
 
 // One shard on all nodes: 'o' is intact, '-' down, '!' damaged and '?' disputed.

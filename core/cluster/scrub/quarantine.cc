@@ -11,7 +11,7 @@
 
 namespace graphdb::cluster::scrub {
 
-void Quarantine::Enforce(const v1::ScrubRecord& record) {
+void Quarantine::Enforce(const v1::ScrubRecord& record, const Doubts& doubts) {
   std::vector<ShardId> hosted;
   groups_.VisitHosts([&hosted](const GroupHost& host) { hosted.push_back(host.group()); });
   isolates_ = false;
@@ -25,7 +25,7 @@ void Quarantine::Enforce(const v1::ScrubRecord& record) {
     isolates_ |= isolated;
     // The transfer comes first, so that a leader that still serves can prepare it.
     if (host.running() && host.is_leader() && (isolated || host.muted())) HandOver(host, isolated);
-    host.Restrict(!isolated, !isolated && !disputed);
+    host.Restrict(!isolated, !isolated && !disputed && !doubts.IsOpen(group));
   }
 }
 

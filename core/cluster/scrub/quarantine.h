@@ -3,8 +3,8 @@
 // Invariants:
 //   1. A replica that is known to be damaged neither serves nor sends snapshots, unless no voter of
 //      its group is better. It still votes and stores entries, so the group keeps its majority.
-//   2. A replica that disagrees with another one sends no snapshots, because the copy would then
-//      outvote that one.
+//   2. A replica that disagrees with another one, or is in doubt, sends no snapshots, because the
+//      copy could then outvote an intact replica.
 //
 // Deterministic thread only.
 #pragma once
@@ -14,6 +14,7 @@
 #include "core/cluster/control/context.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/replica/group_table.h"
+#include "core/cluster/scrub/doubts.h"
 
 namespace graphdb::cluster::scrub {
 
@@ -23,7 +24,7 @@ class Quarantine {
       : context_(context), presence_(presence), groups_(groups) {}
 
   // Restricts each replica as `record` requires, and hands over the groups that it may not lead.
-  void Enforce(const v1::ScrubRecord& record);
+  void Enforce(const v1::ScrubRecord& record, const Doubts& doubts);
   // Whether some replica may not serve.
   bool isolates() const { return isolates_; }
 

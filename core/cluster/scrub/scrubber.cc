@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/base/group_text.h"
 #include "core/cluster/scrub/comparison.h"
 
 namespace graphdb::cluster::scrub {
@@ -100,6 +101,7 @@ void Scrubber::Tick() {
     record_.set_since_unix_ms(NowMs());
     Publish(nullptr);
   }
+  TakeContradictions();
   ForgetDeletedReplicas();
   RestrictReplicas();
   if (context_.host.draining()) return;
@@ -136,11 +138,31 @@ void Scrubber::NoteRequest(uint64_t request) {
   Publish(nullptr);
 }
 
+void Scrubber::TakeContradictions() {
+  uint64_t wanted = 0;
+  groups_.VisitHosts([&](const GroupHost& host) {
+    const absl::Status finding = host.TakeContradiction();
+    if (finding.ok() || Affects(record_.damage(), host.group())) return;
+    // A comparison that is still to come serves as well as a new one.
+    const bool owed = LastCheck(host.group()).request() < record_.request();
+    const uint64_t request = record_.request() + (owed ? 0 : 1);
+    if (doubts_.Open(host.group(), PrintableMessage(finding), request)) {
+      wanted = std::max(wanted, request);
+    }
+  });
+  if (wanted == 0) return;
+  NoteRequest(wanted);
+  Publish(nullptr);
+}
+
 void Scrubber::ForgetDeletedReplicas() {
   const auto is_gone = [this](uint32_t group) {
     const GroupHost* const host = groups_.Find(ShardId(static_cast<uint16_t>(group)));
     return host == nullptr || host->vacant();
   };
+  for (uint16_t shard = 0; shard < context_.options.num_shards; ++shard) {
+    if (is_gone(shard)) doubts_.Forget(ShardId(shard));
+  }
   if (!EraseFromField(record_.mutable_groups(),
                       [&](const v1::ReplicaCheck& check) { return is_gone(check.group()); })) {
     return;
@@ -264,6 +286,7 @@ v1::ReplicaDigest Scrubber::ServeDigest(const v1::NodeScrubRequest& request) {
   if (busy) digest.set_state(v1::ReplicaDigest::BUSY);
   digest.set_store(context_.identity.store.value());
   digest.set_blamed(Affects(record_.damage(), group));
+  digest.set_doubted(doubts_.IsOpen(group));
   return digest;
 }
 
@@ -277,6 +300,16 @@ void Scrubber::TakeVerdict(ShardId group, v1::ReplicaCheck verdict, Roster::Save
     EraseFromField(blamed, [group](uint32_t one) { return one == group.value(); });
     if (differs) blamed->Add(group.value());
     absl::c_sort(*blamed);
+  }
+  const GroupHost* const host = groups_.Find(group);
+  const bool only_copy =
+      host != nullptr && host->running() && host->raft()->config().voters.size() == 1;
+  if (differs) doubts_.Forget(group);
+  if ((confirmed || only_copy) && doubts_.NoteShared(group, verdict.request())) {
+    env_.log.Log(env::LogLevel::kError, "scrub",
+                 absl::StrCat("no replica of ", GroupText(group), " is better than that of ", self,
+                              "; restore a backup, or see `graphdb-cli shard repair --help`"));
+    logged_finding_ = Finding();
   }
   v1::ReplicaCheck& last = MutableCheck(group);
   // A comparison that proves nothing does not settle a dispute.
@@ -335,7 +368,7 @@ std::string Scrubber::Finding() const {
   for (const v1::ReplicaCheck& check : record_.groups()) {
     if (IsDisputed(check, groups_.meta())) return DisputeText(check);
   }
-  return "";
+  return doubts_.Finding();
 }
 
 v1::NodeScrub Scrubber::Describe() const {

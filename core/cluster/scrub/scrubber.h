@@ -19,6 +19,7 @@
 #include "core/cluster/control/context.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/scrub/digests.h"
+#include "core/cluster/scrub/doubts.h"
 #include "core/cluster/scrub/findings.h"
 #include "core/cluster/scrub/quarantine.h"
 #include "core/cluster/topology/roster.h"
@@ -43,12 +44,14 @@ class Scrubber {
   // peers are told first.
   void HaltForLog(const absl::Status& why);
 
-  void RestrictReplicas() { quarantine_.Enforce(record_); }
+  void RestrictReplicas() { quarantine_.Enforce(record_, doubts_); }
   void Tick();
   void Serve(const v1::NodeScrubRequest& request, Reply reply);
 
   bool damaged() const { return IsDamaged(record_.damage()); }
-  // A sentence about this node's damage or disputes; empty if there are none.
+  // Whether other nodes should lead instead of this one.
+  bool suspect() const { return damaged() || doubts_.AnyOpen(); }
+  // A sentence about this node's damage, doubts or disputes; empty if there are none.
   std::string Finding() const;
   // The same, but only if other nodes serve in its place.
   std::string WhyAvoided() const { return quarantine_.isolates() ? Finding() : ""; }
@@ -65,6 +68,7 @@ class Scrubber {
   bool IsDue(int64_t ended_unix_ms) const;
   bool OwesFileCheck() const { return record_.files().request() < record_.request(); }
   void NoteRequest(uint64_t request);
+  void TakeContradictions();
   void ForgetDeletedReplicas();
   void VerifyFiles(uint64_t bytes_per_second, Roster::Saved then);
   void OnVerified(const absl::Status& status, uint64_t request);
@@ -85,6 +89,7 @@ class Scrubber {
   Presence& presence_;
   GroupTable& groups_;
   Digests digests_;
+  Doubts doubts_;
   Quarantine quarantine_;
   v1::ScrubRecord record_;
   std::string logged_finding_;
