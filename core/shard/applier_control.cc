@@ -10,6 +10,7 @@
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/counts.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
 #include "core/shard/unique_keys.h"
@@ -34,6 +35,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
 absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
   ImportTarget import(shard_, slots_, reader_, &state_, batch_);
   LiveSide live(shard_, slots_, reader_, &state_, batch_);
+  const bool has_integrity_version = state_.cluster_version() >= kIntegrityClusterVersion;
   switch (control.action_case()) {
     case v1::ShardControl::kClose:
       state_.set_closed(std::max(state_.closed(), control.close()));
@@ -56,12 +58,20 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return live.ExtendDigest(control.digest_step());
     case v1::ShardControl::kUndoCopy:
       return live.Undo(control.undo_copy(), &result_->undo_after);
-    case v1::ShardControl::kSchema:
+    case v1::ShardControl::kSchema: {
       if (!state_.has_indexes()) return false;
       if (HasKeysVersion() && control.schema().revision() > state_.indexes().schema_revision()) {
         FollowKeySets(control.schema(), state_.mutable_indexes());
       }
+      // Counting the elements again would hide any that have been lost (rule K1).
+      const bool keeps = has_integrity_version && HasElementCounts(state_.indexes());
       FollowSchema(shard_, control.schema(), state_.mutable_indexes(), batch_);
+      state_.mutable_indexes()->set_keeps_element_counts(keeps && !state_.indexes().counted());
+      return true;
+    }
+    case v1::ShardControl::kRecount:
+      if (!has_integrity_version || !state_.has_indexes()) return false;
+      VoidCounts(state_.mutable_indexes());
       return true;
     case v1::ShardControl::kBuildStep:
       if (!state_.has_indexes()) return false;

@@ -35,7 +35,8 @@ inline constexpr uint32_t kKeysClusterVersion = 7;
 inline constexpr uint32_t kIndexKindsClusterVersion = 8;
 // Adds time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
 inline constexpr uint32_t kOperationsClusterVersion = 9;
-// Adds deleted values to change records, and the change feed on the follower of a live migration.
+// Adds deleted values to change records, the change feed on the follower of a live migration, and
+// the recount on request.
 inline constexpr uint32_t kIntegrityClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;

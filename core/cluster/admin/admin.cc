@@ -128,7 +128,7 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
     co_return co_await ScanOrJoin(request.scan());
   } else if (request.has_verify_files()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_verified_files(),
-                                co_await file_verifier_.Poll(request.verify_files().ticket()));
+                                co_await file_verifier_.Poll(request.verify_files()));
   } else if (request.has_compact_log()) {
     co_return co_await admin::CompactOwnLog(context_);
   } else if (request.has_shard_map()) {
@@ -187,7 +187,7 @@ Task<control::NodeAnswer> Admin::Scan(v1::ReplicaScanRequest request) {
   const std::function<bool()> awaited = [this, ts] { return IsAwaited(ts); };
   v1::NodeResponse response;
   GRAPHDB_CO_ASSIGN_OR_RETURN(*response.mutable_scan(),
-                              co_await scan.Run(awaited, request.structure()));
+                              co_await scan.Run(awaited, request.structure(), request.recount()));
   response.mutable_scan()->set_node(context_.identity.node);
   response.mutable_scan()->set_leader(request.applied() == 0);
   co_return response;

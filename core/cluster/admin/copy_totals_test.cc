@@ -11,11 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/cluster/admin/admin.h"
+#include "core/cluster/admin/recount.h"
 #include "core/cluster/control/file_verification.h"
 #include "core/cluster/control/snapshot_source.h"
 #include "core/cluster/live/backfill.h"
@@ -123,7 +125,7 @@ class CopyingNode final : public RouterHost, private StandingEnv {
     }
     v1::ShardRequest request;
     GRAPHDB_CHECK(request.ParseFromString(body));
-    WithCopyChecks(options_, ports_, group, request, std::move(answer))(Respond(request));
+    WithCopyChecks(options_, ports_, host_, request, std::move(answer))(Respond(request));
   }
 
   void Wait(int seconds = 5) { timers_.RunFor(Duration::Seconds(seconds)); }
@@ -135,18 +137,19 @@ class CopyingNode final : public RouterHost, private StandingEnv {
   void Scan(bool relationships) { Start(ScanPages(relationships)); }
   void Backfill(v1::LiveProgress from = {}) { Start(CopyPages(std::move(from))); }
   // As `stats` and `shard validate` read one replica.
-  void ScanReplica() { Start(RunReplicaScan()); }
+  void ScanReplica(bool recount = false) { Start(RunReplicaScan(recount)); }
+  absl::Status TakeContradiction() { return host_.TakeContradiction(); }
 
-  // Acknowledges every piece. `result` is OK once the last one has been sent.
+  // Acknowledges every piece. `result` is OK once the last one has been sent, or the error.
   void Transfer() {
     SnapshotTransfer transfer;
     transfer.from_name = kSender;
     transfer.to = NodeId(1);
     transfer.piece_bytes = 200;
     const storage::SlotSet slots({{Slot(0), Slot(kSlotCount - 1)}});
-    sender_ =
-        std::make_unique<SnapshotSender>(ports_, link_, std::move(transfer), kv.Snapshot(),
-                                         storage::OwnedRanges(kOnlyShard, slots), [](bool) {});
+    sender_ = std::make_unique<SnapshotSender>(
+        ports_, link_, std::move(transfer), kv.Snapshot(), storage::OwnedRanges(kOnlyShard, slots),
+        [this](const absl::Status& ended) { result = ended; });
     sender_->Start();
     ReceivePieces();
   }
@@ -168,7 +171,7 @@ class CopyingNode final : public RouterHost, private StandingEnv {
   // Unset if the node has sent no answer.
   std::optional<v1::ShardResponse> Ask(const v1::ShardRequest& request) {
     std::optional<v1::ShardResponse> sent;
-    WithCopyChecks(options_, ports_, kOnlyShard, request, [&sent](v1::ShardResponse response) {
+    WithCopyChecks(options_, ports_, host_, request, [&sent](v1::ShardResponse response) {
       sent = std::move(response);
     })(Respond(request));
     return sent;
@@ -181,6 +184,7 @@ class CopyingNode final : public RouterHost, private StandingEnv {
   std::optional<absl::Status> result;
   uint64_t copied = 0;
   bool uncounted = false;
+  v1::Miscount miscount;
   int keep_alives = 0;
 
  private:
@@ -271,14 +275,12 @@ class CopyingNode final : public RouterHost, private StandingEnv {
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> RunReplicaScan() {
-    raft::MemoryHost log_host;
-    raft::NodeLog log(disk_, process_, events_, log_host);
-    raft::GroupBeats beats;
-    const GroupHost group(options_, ports_, link_, log, beats, kOnlyShard, ReplicaId(1));
-    ReplicaScan scan(options_, ports_, router_, group, kCopyAt);
+  Task<absl::Status> RunReplicaScan(bool recount) {
+    ReplicaScan scan(options_, ports_, router_, host_, kCopyAt);
     const std::function<bool()> awaited = [] { return true; };
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardStats stats, co_await scan.Run(awaited, true));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardStats stats,
+                                co_await scan.Run(awaited, true, recount));
+    miscount = stats.miscount();
     copied = stats.nodes() + stats.edges();
     uncounted = stats.uncounted();
     co_return absl::OkStatus();
@@ -292,6 +294,10 @@ class CopyingNode final : public RouterHost, private StandingEnv {
   env::Env ports_{clock_, timers_, network_, disk_, kv, random_, events_, process_};
   PeerLink link_{ports_, identity_, peers_};
   Router router_{options_, ports_, link_, *this};
+  raft::MemoryHost log_host_;
+  raft::NodeLog raft_log_{disk_, process_, events_, log_host_};
+  raft::GroupBeats beats_;
+  GroupHost host_{options_, ports_, link_, raft_log_, beats_, kOnlyShard, ReplicaId(1)};
   NoGroups groups_;
   Admin admin_{options_, ports_, identity_, router_, groups_};
   std::unique_ptr<SnapshotSender> sender_;
@@ -438,7 +444,7 @@ TEST(CopyTotalsTest, AVerificationThatIsUnderWayDoesNotCountForALaterRequest) {
     return job.empty();
   };
   for (control::PendingVerifications& job : jobs) {
-    control::AddVerification(NodeId(0), &job);
+    control::AddVerification(NodeId(0), kOnlyShard, &job);
     EXPECT_FALSE(poll(job));
   }
   node.kv.EndVerifications(absl::OkStatus());
@@ -460,14 +466,69 @@ TEST(CopyTotalsTest, AScanOfAReplicaSaysWhetherCountsConfirmIt) {
   }
 }
 
-TEST(CopyTotalsTest, AScanOfADamagedReplicaFailsAndStopsTheNode) {
+TEST(CopyTotalsTest, AScanOfADamagedReplicaFailsButLeavesTheNodeRunning) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-K1.scan-counts", [] {
     CopyingNode node;
     node.kv.omitted = KeysOfNode(7);
     node.ScanReplica();
     return NamesDamage(OutcomeOf(node), "10 nodes, but the shard has counted 11") &&
-           node.halts().size() == 1;
+           NamesDamage(node.TakeContradiction(), "shard repair --recount") && node.halts().empty();
   }));
+}
+
+TEST(CopyTotalsTest, AScanForARecountReportsTheLoss) {
+  CopyingNode node;
+  node.kv.Lose(KeysOfNode(7));
+  node.ScanReplica(/*recount=*/true);
+  EXPECT_EQ(OutcomeOf(node), absl::OkStatus());
+  EXPECT_EQ(node.miscount.ShortDebugString(),
+            "found_nodes: 10 counted_nodes: 11 found_relationships: 4 counted_relationships: 4");
+}
+
+// One shard with three voters. Each scanned replica is a digest and the number of nodes it lacks.
+std::string RecountAfter(const std::vector<std::pair<const char*, int>>& replicas) {
+  v1::MetaStateView meta;
+  meta.set_num_shards(1);
+  v1::ReplicaReport& report = *meta.add_replicas();
+  while (report.voters_size() < 3) report.add_voters();
+  v1::Stats scans;
+  for (const auto& [digest, lost] : replicas) {
+    v1::ShardStats& scan = *scans.add_shards();
+    scan.set_digest(digest);
+    if (lost == 0) continue;
+    scan.mutable_miscount()->set_found_nodes(scans.shards_size());  // writes go on meanwhile
+    scan.mutable_miscount()->set_counted_nodes(scans.shards_size() + lost);
+  }
+  const auto shared = admin::SharedMiscounts(scans, meta);
+  return !shared.ok() ? "refused" : shared->empty() ? "needless" : "recounted";
+}
+
+TEST(CopyTotalsTest, OnlyALossThatAllReplicasShareIsRecounted) {
+  EXPECT_EQ(RecountAfter({{"a", 0}, {"a", 0}, {"a", 0}}), "needless");
+  EXPECT_EQ(RecountAfter({{"a", 2}, {"a", 2}, {"a", 2}}), "recounted");
+  EXPECT_EQ(RecountAfter({{"a", 2}, {"a", 2}}), "recounted");
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-K1.recount-shared", [] {
+    return RecountAfter({{"a", 2}}) == "refused" &&
+           RecountAfter({{"a", 2}, {"a", 2}, {"b", 0}}) == "refused" &&
+           RecountAfter({{"a", 0}, {"a", 0}, {"a", 2}}) == "refused" &&
+           RecountAfter({{"a", 2}, {"b", 2}, {"a", 2}}) == "refused";
+  }));
+}
+
+TEST(CopyTotalsTest, ACopyWithoutCountsHasOnlyTheFilesWithElementsVerified) {
+  CopyingNode node(StateWithCounts(false));
+  node.Snapshot();
+  const auto covers = [&node](const std::string& key) {
+    return absl::c_any_of(node.kv.last_verified.ranges, [&key](const auto& range) {
+      return range.first <= key && key < range.second;
+    });
+  };
+  EXPECT_TRUE(covers(KeysOfNode(7).begin));
+  EXPECT_TRUE(covers(OutEdgesOf(2).begin));
+  EXPECT_FALSE(covers(shard::JournalKey(kOnlyShard, Timestamp(60), "")));
+  node.kv.EndVerifications(absl::OkStatus());
+  node.Wait();
+  EXPECT_EQ(OutcomeOf(node), absl::OkStatus());
 }
 
 TEST(CopyTotalsTest, AnIntactShardIsTransferredWithoutVerification) {
@@ -488,8 +549,7 @@ TEST(CopyTotalsTest, TheLastPieceOfADamagedShardIsNeverSent) {
       CopyingNode node;
       node.kv.omitted = one.first;
       node.Transfer();
-      return !node.result.has_value() && node.halts().size() == 1 &&
-             NamesDamage(node.halts()[0], one.second);
+      return NamesDamage(OutcomeOf(node), one.second) && node.halts().empty();
     })) << one.second;
   }
 }
@@ -532,7 +592,7 @@ v1::ShardRequest RequestForChanges(uint64_t first, uint64_t end, bool packed) {
 }
 
 // Deltas and migrations read records one by one, and backups read them packed.
-TEST(CopyTotalsTest, AGapInTheChangeLogStopsTheNode) {
+TEST(CopyTotalsTest, APageOfTheChangeLogWithAGapIsRefused) {
   for (uint64_t gap = 0; gap < kLoggedChanges; ++gap) {
     for (const bool packed : {false, true}) {
       EXPECT_TRUE(HoldsAndIsGuarded("rule-K1.change-log", [gap, packed] {
@@ -542,8 +602,12 @@ TEST(CopyTotalsTest, AGapInTheChangeLogStopsTheNode) {
         node.kv.omitted =
             storage::PrefixRange(storage::ShardKey(Tag::kChangeLog, kOnlyShard, number));
         const uint64_t first = packed || gap + 1 == kLoggedChanges ? gap : 0;
-        return !node.Ask(RequestForChanges(first, kLoggedChanges, packed)).has_value() &&
-               NamesDamage(node.halts().at(0), absl::StrCat("0 to 4, but record ", gap));
+        const v1::ShardResponse sent = node.Ask(RequestForChanges(first, kLoggedChanges, packed))
+                                           .value_or(v1::ShardResponse());
+        const absl::Status finding = node.TakeContradiction();
+        return NamesDamage(finding, absl::StrCat("0 to 4, but record ", gap)) &&
+               sent.status() == v1::SHARD_BUSY && !sent.has_changes() &&
+               sent.message() == finding.message() && node.halts().empty();
       })) << gap;
     }
   }
@@ -555,6 +619,7 @@ TEST(CopyTotalsTest, AReplicaThatHasNotAppliedARecordYetIsNotDamaged) {
     EXPECT_TRUE(node.Ask(RequestForChanges(0, kLoggedChanges + 2, packed)).has_value());
     EXPECT_TRUE(node.Ask(RequestForChanges(kLoggedChanges, 9, packed)).has_value());
   }
+  EXPECT_EQ(node.TakeContradiction(), absl::OkStatus());
   EXPECT_TRUE(node.halts().empty());
 }
 

@@ -79,7 +79,7 @@ absl::Status AddRecord(const v1::ChangeRecord& record, const SnapshotHeader& hea
   return absl::OkStatus();
 }
 
-// Only a leader of an earlier release sends a page with a gap; any other stops instead.
+// Only a leader of an earlier release sends a page with a gap; any other refuses instead.
 absl::Status GapError(const control::Context& context, ShardId shard, uint64_t expected,
                       uint64_t found) {
   std::vector<std::string> suspects;

@@ -6,6 +6,7 @@
 
 #include "core/base/threshold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/recount.h"
 #include "core/cluster/control/range_read.h"
 #include "core/graph/codec.h"
 #include "core/shard/index/version_reader.h"
@@ -93,6 +94,12 @@ bool MayPass(const absl::Status& status) {
 control::JobResult Repair(control::JobRef job) {
   v1::ClientResponse response;
   v1::RepairReport* const report = response.mutable_admin()->mutable_repair();
+  if (job->request.repair().recount()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<v1::Miscount> miscounts,
+                                co_await Recount(job, job->request.repair().apply()));
+    report->mutable_miscounts()->Add(miscounts.begin(), miscounts.end());
+    report->set_counts_checked(true);
+  }
   for (const storage::Tag tag : {storage::Tag::kEdge, storage::Tag::kRelationship}) {
     storage::KeyRange range = shard::AllKeysOf(tag);
     for (int failures = 0; range.begin < range.end;) {

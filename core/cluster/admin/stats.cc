@@ -166,13 +166,6 @@ Task<control::NodeAnswer> AskFollower(control::JobRef job, NodeId node, v1::Repl
   co_return answer;
 }
 
-bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b) {
-  // A node of the last release reports the first digest only.
-  const bool comparable = !a.in_ends().empty() && !b.in_ends().empty();
-  return a.digest() == b.digest() &&
-         (!comparable || (a.in_ends() == b.in_ends() && a.record_ends() == b.record_ends()));
-}
-
 std::vector<NodeId> HoldersOf(const control::Context& context, uint32_t shard) {
   const v1::MetaStateView& meta = context.host.Meta();
   if (!shard::HasTopology(meta)) return AllPeers(context.options);
@@ -205,14 +198,16 @@ Task<absl::Status> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest sca
   co_return absl::OkStatus();
 }
 
-// Once for each node, however many of its replicas had no counts to check their scan against.
+// Once for each node, however many of its replicas had no counts that confirm their scan.
 Task<absl::Status> VerifyUncounted(control::JobRef job, const v1::Stats& stats) {
   const auto& peers = job->context.options.peers;
   control::PendingVerifications pending;
   for (const v1::ShardStats& replica : stats.shards()) {
-    for (uint32_t node = 0; node < peers.size() && replica.uncounted(); ++node) {
+    if (!replica.uncounted() && !replica.has_miscount()) continue;
+    for (uint32_t node = 0; node < peers.size(); ++node) {
       if (peers[node].removed || peers[node].name != replica.node()) continue;
-      control::AddVerification(NodeId(node), &pending);
+      control::AddVerification(NodeId(node), ShardId(static_cast<uint16_t>(replica.shard())),
+                               &pending);
     }
   }
   while (!pending.empty()) {
@@ -246,6 +241,7 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope,
     scan.set_timestamp(ts.value());
     scan.set_structure(scope.structure);
     scan.set_newest(scope.newest);
+    scan.set_recount(scope.recount);
     scan.set_copied(copied);
     const absl::StatusOr<v1::ShardStats> leader =
         co_await ScanLeader(job, scan, scope.counts_only && !copied);
@@ -279,6 +275,13 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope,
 }
 
 }  // namespace
+
+bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b) {
+  // A node of the last release reports the first digest only.
+  const bool comparable = !a.in_ends().empty() && !b.in_ends().empty();
+  return a.digest() == b.digest() &&
+         (!comparable || (a.in_ends() == b.in_ends() && a.record_ends() == b.record_ends()));
+}
 
 Task<absl::StatusOr<v1::Stats>> ScanReplicas(control::JobRef job, ScanScope scope) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const live::ReadPoint at, co_await live::Present(job->context));

@@ -15,7 +15,10 @@ struct ScanScope {
   bool counts_only = false;  // as in StatsRequest
   bool structure = false;    // as in StatsRequest
   bool newest = false;       // as in ReplicaScanRequest
+  bool recount = false;      // as in ReplicaScanRequest
 };
+
+bool SameContent(const v1::ShardStats& a, const v1::ShardStats& b);
 
 // kDataLoss if a replica is damaged (rule K1).
 Task<absl::StatusOr<v1::Stats>> ScanReplicas(control::JobRef job, ScanScope scope);

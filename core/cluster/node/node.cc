@@ -160,7 +160,7 @@ class Node::Impl final : public PeerHandler,
   void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
   void StartGroups();
   void OnMeta();
-  bool IsFit() const { return fitness_.fit() && !disk_.low() && !scrubber_.damaged(); }
+  bool IsFit() const { return fitness_.fit() && !disk_.low() && !scrubber_.suspect(); }
   void Tick();
   void SlowTick();
 

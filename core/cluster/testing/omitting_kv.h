@@ -25,7 +25,10 @@ class OmittingKv final : public storage::MemoryKv {
   std::unique_ptr<env::KvReader> Snapshot() override {
     return std::make_unique<Frozen>(MemoryKv::Snapshot(), omitted);
   }
-  void Verify(env::KvVerification, Done done) override { verifications.push_back(std::move(done)); }
+  void Verify(env::KvVerification what, Done done) override {
+    last_verified = std::move(what);
+    verifications.push_back(std::move(done));
+  }
 
   void EndVerifications(const absl::Status& result) {
     for (Done& done : std::exchange(verifications, {})) done(result);
@@ -39,6 +42,7 @@ class OmittingKv final : public storage::MemoryKv {
 
   storage::KeyRange omitted;
   std::vector<Done> verifications;  // under way
+  env::KvVerification last_verified;
 
  private:
   class Skipping final : public env::KvIterator {

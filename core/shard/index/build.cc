@@ -115,8 +115,7 @@ void FollowSchema(ShardId shard, const v1::Schema& schema, v1::IndexState* state
       index.set_number(state->last_number());
       // The totals of a full-text index come from counting again.
       if (index.entries() == v1::ShardIndex::TERMS && !GRAPHDB_MUTANT("rule-X9.counts-again")) {
-        state->clear_counted();
-        state->clear_count_cursor();
+        VoidCounts(state);
       }
       kept.Add(std::move(index));
     }

@@ -134,6 +134,12 @@ absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const
   return absl::OkStatus();
 }
 
+void VoidCounts(v1::IndexState* state) {
+  state->clear_counted();
+  state->clear_count_cursor();
+  state->clear_keeps_element_counts();
+}
+
 absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
                           uint32_t entries_max, v1::IndexState* state, env::KvBatch* batch) {
   CountMap deltas;
@@ -150,6 +156,10 @@ absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const stor
       GRAPHDB_ASSIGN_OR_RETURN(next, CountRange(reader, *state, range, &entries_max, &deltas));
     }
   }
+  if (state->keeps_element_counts()) {
+    std::erase_if(deltas, [](const auto& delta) { return delta.first.first != Counted::kText; });
+  }
+  if (!next.has_value()) state->clear_keeps_element_counts();
   state->set_counted(!next.has_value());
   state->set_count_cursor(next.value_or(""));
   return AddToStoredCounts(reader, shard, deltas, batch);
@@ -160,7 +170,7 @@ absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, Shar
                                                const std::vector<v1::CountElements>& wanted,
                                                Timestamp ts) {
   std::vector<uint64_t> counts;
-  if (!state.counted() || !JournalCovers(state, ts)) return counts;
+  if (!HasElementCounts(state) || !JournalCovers(state, ts)) return counts;
   CountMap later;
   const auto add = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
     AddDeltas(record, &later);

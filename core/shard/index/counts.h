@@ -2,7 +2,8 @@
 // counted where its out edge is. The totals of full-text indexes are maintained in the same way.
 //
 // Invariant: the stored counts are those of the newest versions of all keys, or, while they are
-// being built, of the keys below IndexState.count_cursor.
+// being built, of the keys below IndexState.count_cursor. With `keeps_element_counts`, only the
+// totals of full-text indexes are being built.
 //
 // Pure functions over a reader and a batch; thread-safe.
 #pragma once
@@ -34,6 +35,12 @@ absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
 storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index);
 absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const CountMap& deltas,
                                env::KvBatch* batch);
+
+inline bool HasElementCounts(const v1::IndexState& state) {
+  return state.counted() || state.keeps_element_counts();
+}
+// The next build steps count everything again.
+void VoidCounts(v1::IndexState* state);
 
 // Extends the counts over up to `entries_max` more keys.
 absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,

@@ -74,6 +74,7 @@ class CommitSummary {
     CountMap all = std::move(uncovered_);
     for (const auto& [name, delta] : covered_) all[name] += delta;
     for (const auto& [name, delta] : all) {
+      if (state_.keeps_element_counts() && name.first != Counted::kText) covered_[name] = delta;
       if (name.first == Counted::kNodes && !name.second.empty()) record_.add_labels(name.second);
       if (delta == 0) continue;
       v1::JournalRecord::Delta* const entry = record_.add_deltas();
@@ -164,11 +165,10 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
       batch->DeleteRange(std::move(op.key), std::move(op.value));
     }
   }
-  const bool has_counts = state->counted() || !state->count_cursor().empty();
+  const bool has_counts = HasElementCounts(*state) || !state->count_cursor().empty();
   if (origin != Origin::kCopy || !has_versions || !has_counts) return false;
   if (GRAPHDB_MUTANT("rule-X4.copies-void-counts")) return false;
-  state->clear_counted();
-  state->clear_count_cursor();
+  VoidCounts(state);
   return true;
 }
 

@@ -23,17 +23,34 @@ using graph::Value;
 class KindsTest : public testing::Test {
  protected:
   void Begin(const std::vector<graph::IndexDefinition>& definitions) {
+    Declare(definitions);
+    while (m_.State().needs_build_step) Step(100);
+  }
+  void Declare(const std::vector<graph::IndexDefinition>& definitions) {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kIndexKindsClusterVersion);
+    command.mutable_cluster_version()->set_version(version_);
     m_.Run(command);
     v1::Schema* const schema = command.mutable_control()->mutable_schema();
     schema->set_revision(++revision_);
     for (const auto& one : definitions)
       *schema->add_indexes()->mutable_definition() = graph::ToProto(one);
     m_.Run(command);
-    command.mutable_control()->mutable_build_step()->set_entries_max(100);
+  }
+  void Step(uint32_t entries_max) {
+    v1::ShardCommand command;
+    command.mutable_control()->mutable_build_step()->set_entries_max(entries_max);
     command.mutable_control()->mutable_build_step()->set_timestamp(1);
-    while (m_.State().needs_build_step) m_.Run(command);
+    m_.Run(command);
+  }
+  // -1 while the shard has no count.
+  int64_t CountedNodes() {
+    StoredRead read;
+    read.counts.emplace_back();
+    ReadOptions options;
+    options.entries_max = 100;
+    options.bytes_max = 1 << 20;
+    const v1::ReadResponse answer = ReadStored(m_.engine(), read, Timestamp(900), options).value();
+    return answer.counts().empty() ? -1 : static_cast<int64_t>(answer.counts(0));
   }
 
   static v1::TxnPart Writing(uint64_t id, const Value& value) {
@@ -82,6 +99,7 @@ class KindsTest : public testing::Test {
   }
 
   Machine m_;
+  uint32_t version_ = kIndexKindsClusterVersion;
   uint64_t revision_ = 0;
   VectorPartRef part_;
 };
@@ -125,6 +143,36 @@ TEST_F(KindsTest, TotalsAreThoseOfTheTimestampAlsoBeforeTheIndex) {
   EXPECT_EQ(Totals(index, 15), (std::vector<int64_t>{1, 3}));
   EXPECT_EQ(Totals(index, 25), (std::vector<int64_t>{2, 4}));
   EXPECT_EQ(Totals(index, 35), (std::vector<int64_t>{2, 3}));
+}
+
+TEST_F(KindsTest, ANewFullTextIndexDoesNotHideALossThatARecountAccepts) {
+  const graph::IndexDefinition index{"t",   "D", {"p"},   false, IndexKind::kFullText,
+                                     false, {},  "simple"};
+  v1::ShardCommand recount;
+  recount.mutable_control()->set_recount(true);
+  Begin({});
+  EXPECT_TRUE(m_.Run(recount).control_refused);
+  version_ = kIntegrityClusterVersion;
+  int64_t written = 0;
+  const auto write_node = [&] {
+    ++written;
+    Write(2 * written + 10, written, Value::String("a b"));
+  };
+  while (written < 20) write_node();
+  m_.Lose(storage::VersionedKey(storage::NodeKey(ElementId(7)), Timestamp(24)));
+
+  Declare({index});
+  while (m_.State().needs_build_step) {
+    write_node();
+    Step(3);
+    ASSERT_EQ(CountedNodes(), written);
+  }
+  EXPECT_EQ(Totals(index, 900), (std::vector<int64_t>{written - 1, 2 * (written - 1)}));
+
+  EXPECT_FALSE(m_.Run(recount).control_refused);
+  EXPECT_EQ(CountedNodes(), -1);
+  while (m_.State().needs_build_step) Step(3);
+  EXPECT_EQ(CountedNodes(), written - 1);
 }
 
 TEST_F(KindsTest, AnotherVersionOfAnAnalyzerDerivesNothing) {

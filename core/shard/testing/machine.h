@@ -132,6 +132,7 @@ class Machine {
     return false;
   }
   const storage::MemoryKv& engine() const { return engine_; }
+  void Lose(const std::string& key) { engine_.mutable_map().erase(key); }
   void Damage(const std::string& key) { engine_.mutable_map()[key] = "?"; }
 
  private:

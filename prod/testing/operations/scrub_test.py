@@ -39,6 +39,7 @@ class ScrubTest(ClusterTest):
         report = cluster.json("cluster", "scrub", "start")
         self.assertEqual([len(shard["equal"]) for shard in report["shards"]], [3] * 4)
         self.assertEqual(cluster.value("MATCH (p:P) RETURN count(p.i)", at=victim.client), NODES)
+        self.assertEqual(cluster.json("shard", "repair", "--recount", "--dry-run")["miscounts"], [])
         self.assertIn("graphdb_scrub_damaged 0\n", get(victim, "/metrics")[1])
 
     def test_a_flipped_bit_is_found_and_the_node_is_rebuilt_under_writes(self):

@@ -10,8 +10,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/graph/codec.h"
+#include "core/shard/cluster_version.h"
 #include "core/storage/element_keys.h"
 #include "sim/model/snapshot_graph.h"
 #include "sim/procedures/drills/drills.h"
@@ -75,6 +77,9 @@ class DamageDrill {
     if (dice == 0) return DamageTheLastCopy();
     if (dice == 1) return DamageAMajority();
     if (dice <= 3 && console_.nodes().size() == 3) return DamageOneOfTwo();
+    if (dice == 4 && world_.options().version >= shard::kIntegrityClusterVersion) {
+      return MiscountEverywhere();
+    }
     DamageAndHealOne();
   }
 
@@ -368,6 +373,43 @@ class DamageDrill {
     writes_.WriteDurably(2);  // it still serves
     GRAPHDB_COVER("drill.damage_on_last_copy");
     Recover();
+  }
+
+  // As if all replicas had been copied from one that had lost nodes.
+  void MiscountEverywhere() {
+    constexpr uint64_t kLostNodes = 3;
+    console_.Note("raise the count of " + GroupName(shard_) + " on every node");
+    const std::string key = storage::ShardKey(storage::Tag::kCount, shard_, "n");
+    for (const NodeId node : console_.nodes()) {
+      const std::string count = world_.engine(node)->Get(key).value().value_or("");
+      if (!console_.ExpectEqual("the bytes of a count", sizeof(uint64_t), count.size())) return;
+      std::string raised;
+      PutFixed64(&raised, LoadFixed64(count.data()) + kLostNodes);
+      Corruption corruption;
+      corruption.changes.Put(key, std::move(raised));
+      world_.Corrupt(node, std::move(corruption));
+      console_.Reboot(node);  // it may have cached the count
+    }
+    RegainShape(console_);
+    const v1::ClientRequest digest = AdminCommand("stats { digest: true }");
+    for (size_t round = 0; round < console_.nodes().size(); ++round) {
+      console_.ExpectRefusal(digest, v1::WRONG_STATE, "shard repair --recount");
+      const auto has_stopped = [this] {
+        return !absl::c_all_of(console_.nodes(), [this](NodeId node) { return world_.Up(node); });
+      };
+      console_.Expect(!console_.RunUntil(Duration::Milliseconds(400), has_stopped),
+                      "a command that only reads has stopped a node");
+    }
+    const v1::RepairReport report =
+        console_.Insist(AdminCommand("repair { recount: true }")).admin().repair();
+    if (!console_.ExpectEqual("the shards with wrong counts", 1, report.miscounts_size())) return;
+    console_.ExpectEqual("the lost nodes", kLostNodes,
+                         report.miscounts(0).counted_nodes() - report.miscounts(0).found_nodes());
+    console_.Insist(AdminCommand("repair { recount: true apply: true }"));
+    console_.Insist(digest);
+    ScrubFully(console_);
+    ExpectAllEqual(console_);
+    GRAPHDB_COVER("drill.damage_recounted");
   }
 
   Console& console_;
