@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/health_advice.h"
 #include "core/cluster/members/readiness.h"
+#include "core/cluster/scrub/findings.h"
 #include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster::admin {
@@ -55,7 +56,7 @@ class GroupCensus {
     return out;
   }
 
-  // Whether the voters that have caught up are a majority without the nodes that fail.
+  // Whether the current voters are a majority without the nodes that fail.
   bool Survives(NodeTest fails) const {
     return HasMajority([&](uint32_t node) { return current_.contains(node) && !fails(node); });
   }
@@ -63,7 +64,7 @@ class GroupCensus {
   // Stricter than Survives: the answer must also hold for the voters that the group is heading for.
   bool CanSpare(uint32_t spared) const {
     const auto stops = [&](uint32_t node) { return node == spared || IsShuttingDown(node); };
-    if (!leader_.has_value()) return false;
+    if (!HasServingLeader()) return false;
     if (!Survives(stops) && !GRAPHDB_MUTANT("rule-H1.stop-keeps-majority")) return false;
     const auto log = logs_.find(*leader_);
     if (log != logs_.end() && !log->second->settled_leader()) return false;
@@ -85,6 +86,16 @@ class GroupCensus {
     return Answers(node) && nodes_[node].status->health() == v1::NODE_DRAINING;
   }
 
+  bool IsDamaged(uint32_t node) const {
+    return node < nodes_.size() && scrub::Affects(nodes_[node].damage, group_);
+  }
+
+  // A damaged leader serves only if no voter is intact (rule D2).
+  bool HasServingLeader() const {
+    const auto damaged = [this](uint32_t node) { return IsDamaged(node); };
+    return leader_.has_value() && (!damaged(*leader_) || absl::c_all_of(voters_, damaged));
+  }
+
   bool HasMajority(NodeTest counts) const {
     return HasMajorityAmong(voters_, counts) &&
            (outgoing_.empty() || HasMajorityAmong(outgoing_, counts));
@@ -96,7 +107,8 @@ class GroupCensus {
     if (!HasMajority([this](uint32_t node) { return running_.contains(node); })) {
       return v1::GroupHealth::NO_MAJORITY;
     }
-    if (!leader_.has_value() || !Survives([](uint32_t) { return false; })) {
+    if (!HasServingLeader() ||
+        !HasMajority([this](uint32_t node) { return caught_up_.contains(node); })) {
       return v1::GroupHealth::STALLED;
     }
     return current_.size() < std::max(ReplicasWanted(), voters_.size()) ? v1::GroupHealth::SHORT
@@ -151,7 +163,9 @@ class GroupCensus {
     if (!Answers(node) || nodes_[node].status->store_id() != voter.store()) return;
     if (IsRetired(meta_, NodeId(node), ReplicaId(voter.store()))) return;
     running_.insert(node);
-    if (IsCaughtUp(node)) current_.insert(node);
+    if (!IsCaughtUp(node)) return;
+    caught_up_.insert(node);
+    if (!IsDamaged(node)) current_.insert(node);
   }
 
   bool IsCaughtUp(uint32_t node) const {
@@ -200,9 +214,10 @@ class GroupCensus {
   uint64_t commit_ = 0;  // the highest that a replica knows
   NodeNumbers voters_;
   NodeNumbers outgoing_;
-  NodeNumbers target_;   // empty before cluster version 4
-  NodeNumbers running_;  // voters of either half whose stores have answered
-  NodeNumbers current_;  // those of them that have caught up
+  NodeNumbers target_;     // empty before cluster version 4
+  NodeNumbers running_;    // voters of either half whose stores have answered
+  NodeNumbers caught_up_;  // those of them that have caught up
+  NodeNumbers current_;    // those of them that are also intact
 };
 
 // Empty if no node has a zone.

@@ -5,6 +5,8 @@
 // Invariants:
 //   1. A voter counts only if its own store has answered. Silence never counts in its favor.
 //   2. While a config is joint, a majority means one in both halves.
+//   3. A damaged replica is never current. Its vote keeps a group available, but its node may stop
+//      at the next bad checksum, so nothing that is promised for the future relies on it.
 //
 // Pure functions.
 #pragma once
@@ -24,6 +26,7 @@ struct NodeReport {
   bool removed = false;
   std::optional<v1::NodeStatus> status = {};     // unset if it did not answer
   std::optional<v1::ReplicaLogs> replicas = {};  // also unset if its release cannot tell
+  v1::Damage damage = {};  // the last that it has announced, even if it is silent now
 };
 
 // `nodes` is indexed by node number, and `meta` may be out of date.

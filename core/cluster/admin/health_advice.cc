@@ -4,9 +4,11 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/api/health_text.h"
+#include "core/cluster/scrub/findings.h"
 #include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster::admin {
@@ -21,13 +23,27 @@ struct Trouble {
   NodeNames behind;
   NodeNames copying;
   NodeNames awaited;
+  NodeNames damaged;
+  NodeNames beyond_repair;  // those of them that have a group without an intact replica
 
-  void Add(const v1::GroupHealth& group) {
+  void Add(const v1::GroupHealth& group, const std::vector<NodeReport>& nodes) {
     groups.push_back(group.group());
     down.insert(group.down().begin(), group.down().end());
-    behind.insert(group.behind().begin(), group.behind().end());
     copying.insert(group.copying().begin(), group.copying().end());
     awaited.insert(group.awaited().begin(), group.awaited().end());
+    NodeNames unsound;
+    for (const NodeReport& node : nodes) {
+      const bool lags = absl::c_linear_search(group.behind(), node.name);
+      if (!lags && !absl::c_linear_search(group.down(), node.name)) continue;
+      if (scrub::Affects(node.damage, ShardId(static_cast<uint16_t>(group.group())))) {
+        unsound.insert(node.name);
+      } else if (lags) {
+        behind.insert(node.name);
+      }
+    }
+    damaged.insert(unsound.begin(), unsound.end());
+    const int voters = group.current_size() + group.behind_size() + group.down_size();
+    if (static_cast<int>(unsound.size()) == voters) beyond_repair.merge(unsound);
   }
 };
 
@@ -42,6 +58,7 @@ void AddProblem(const char* title, const Trouble& trouble, v1::ClusterHealth* he
   NodeNames down = trouble.down;
   down.insert(trouble.awaited.begin(), trouble.awaited.end());
   add("down", down);
+  add("damaged", trouble.damaged);
   add("behind", trouble.behind);
   add("copying", trouble.copying);
   health->add_problems(
@@ -76,6 +93,14 @@ std::string RecoveryAdvice(const v1::MetaStateView& meta, const std::vector<Node
 // Empty if nothing is to be done about the node.
 std::string NodeAdvice(const v1::MetaStateView& meta, NodeId node, const std::string& name,
                        const Trouble& all) {
+  if (all.beyond_repair.contains(name)) {
+    return absl::StrCat("The data of ", name, " is damaged, and no other node has an intact copy ",
+                        "of all of it. Restore a backup.");
+  }
+  if (all.damaged.contains(name)) {
+    return absl::StrCat("The data of ", name, " is damaged. Run `graphdb-cli node rebuild ", name,
+                        "`.");
+  }
   if (!all.down.contains(name) && !all.awaited.contains(name)) return "";
   if (shard::FindMember(meta, node) == nullptr) {
     return absl::StrCat("Start ", name, ", so that it receives its replicas. If it is not ",
@@ -106,11 +131,11 @@ void AddAdvice(const v1::MetaStateView& meta, const std::vector<NodeReport>& nod
   Trouble all;
   for (const v1::GroupHealth& group : health->groups()) {
     if (group.state() == v1::GroupHealth::NO_MAJORITY) {
-      lost.Add(group);
+      lost.Add(group, nodes);
     } else if (group.state() == v1::GroupHealth::STALLED) {
-      stalled.Add(group);
+      stalled.Add(group, nodes);
     } else if (group.state() == v1::GroupHealth::SHORT) {
-      lacking.Add(group);
+      lacking.Add(group, nodes);
     } else if (group.awaited().empty()) {
       continue;
     }
@@ -118,7 +143,7 @@ void AddAdvice(const v1::MetaStateView& meta, const std::vector<NodeReport>& nod
       blocked.groups.push_back(group.group());
       blocked.awaited.insert(group.awaited().begin(), group.awaited().end());
     }
-    all.Add(group);
+    all.Add(group, nodes);
   }
   AddProblem("Unavailable, no majority", lost, health);
   AddProblem("Unavailable, no leader or too few current replicas", stalled, health);

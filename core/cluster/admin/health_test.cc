@@ -110,6 +110,34 @@ TEST_F(HealthTest, AVoterCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(MayStop(), "n2n4n5");
 }
 
+TEST_F(HealthTest, ADamagedReplicaVotesButIsNotReliedOn) {
+  nodes_[2].damage.add_groups(0);
+  EXPECT_THAT(Health().groups(1).current(), ElementsAre("n1", "n2"));
+  EXPECT_THAT(Health().problems(), ElementsAre("Short of replicas: shard 0 (damaged: n3)"));
+  EXPECT_THAT(Health().remedies(), ElementsAre(HasSubstr("node rebuild n3")));
+  EXPECT_EQ(MayStop(), "n3n4n5");
+  Kill(1);
+  EXPECT_EQ(Health().groups(1).state(), v1::GroupHealth::SHORT);
+  EXPECT_EQ(MayStop(), "");
+}
+
+TEST_F(HealthTest, ADamagedNodeThatIsDownNeedsARebuild) {
+  Kill(2);
+  nodes_[2].damage.set_files("bad checksum");
+  EXPECT_THAT(Health().problems(), ElementsAre(HasSubstr("shard 0 (down: n3; damaged: n3)")));
+  EXPECT_THAT(Health().remedies(), ElementsAre(HasSubstr("node rebuild n3")));
+}
+
+TEST_F(HealthTest, ADamagedLeaderServesOnlyIfNoReplicaIsIntact) {
+  Kill(2);
+  for (const size_t node : {0, 1}) nodes_[node].damage.add_groups(0);
+  EXPECT_EQ(Health().groups(1).state(), v1::GroupHealth::STALLED);
+  nodes_[2].damage.add_groups(0);
+  EXPECT_EQ(Health().groups(1).state(), v1::GroupHealth::SHORT);
+  const auto restore = HasSubstr("Restore a backup");
+  EXPECT_THAT(Health().remedies(), ElementsAre(restore, restore, restore));
+}
+
 TEST_F(HealthTest, AnotherStoreDoesNotInheritTheVote) {
   nodes_[2].status->set_store_id(7);
   EXPECT_THAT(Health().groups(1).down(), ElementsAre("n3"));
