@@ -25,8 +25,8 @@ void AddHealthMetrics(const v1::ClusterHealth& health, Families* out) {
             [](const Group& group) { return group.state() == Group::NO_MAJORITY ? 0 : 1; });
   per_group("graphdb_group_available", "1 if the group has a leader and a current majority",
             [](const Group& group) { return cluster::IsUnavailable(group) ? 0 : 1; });
-  per_group("graphdb_group_replicas_missing", "Replicas that are down, far behind or being rebuilt",
-            [](const Group& group) {
+  per_group("graphdb_group_replicas_missing",
+            "Replicas that are down, behind, damaged or being rebuilt", [](const Group& group) {
               return std::max(static_cast<int>(group.replicas_wanted()) - group.current_size(),
                               group.down_size() + group.behind_size());
             });

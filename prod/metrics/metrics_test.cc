@@ -30,6 +30,8 @@ TEST(SampleTest, IsPrometheusText) {
   EXPECT_THAT(text, HasSubstr("graphdb_raft_commit_index{group=\"meta\"} 42\n"));
   EXPECT_THAT(text, HasSubstr("graphdb_ready 1\n"));
   EXPECT_THAT(text, HasSubstr("graphdb_adjacency_cache_hits_total 7\n"));
+  sample.problem = "the node has not received its replicas";
+  EXPECT_THAT(SampleText(sample), HasSubstr("graphdb_ready 0\n"));
 }
 
 TEST(RequestMetricsTest, CountsByMethodAndCode) {
@@ -97,6 +99,37 @@ TEST(StatusPageTest, OnlyAWholeClusterIsGreen) {
   EXPECT_THAT(page, HasSubstr("<div id=health class=bad>"));
   EXPECT_THAT(page, HasSubstr("<td class=down>"));
   EXPECT_LT(page.find("the problem"), page.find("id=state"));
+}
+
+TEST(StatusPageTest, ADegradedNodeOrALostBackupEndsTheGreenBanner) {
+  const auto is_green = HasSubstr("<div id=health class=good>");
+  StatusView view;
+  view.cluster.mutable_health()->add_groups();
+  v1::NodeStatus* const node = view.cluster.add_nodes();
+  view.backup.mutable_settings();
+  view.backup.set_running(true);
+  view.backup.mutable_newest();
+  EXPECT_THAT(StatusPage(view), is_green);
+  node->set_health(v1::DEGRADED);
+  EXPECT_THAT(StatusPage(view), Not(is_green));
+  node->set_health(v1::HEALTHY);
+  view.backup.clear_newest();
+  view.backup.set_losses(1);
+  view.backup.set_last_loss("names the bucket");
+  const std::string page = StatusPage(view);
+  EXPECT_THAT(page, Not(is_green));
+  EXPECT_THAT(page, Not(HasSubstr("good>Running")));
+  EXPECT_THAT(page, HasSubstr("found to be lost"));
+  EXPECT_THAT(page, Not(HasSubstr("names the bucket")));
+}
+
+TEST(StatusPageTest, AZoneThatIsDownIsNotCalledSafe) {
+  StatusView view;
+  view.cluster.add_zones()->add_nodes("node1");
+  view.cluster.add_nodes()->set_name("node1");
+  EXPECT_THAT(StatusPage(view), HasSubstr("the cluster keeps serving"));
+  view.cluster.mutable_nodes(0)->set_health(v1::UNREACHABLE);
+  EXPECT_THAT(StatusPage(view), HasSubstr("it is already down"));
 }
 
 TEST(SampleTest, CountsMissingReplicas) {

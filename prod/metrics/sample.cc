@@ -110,7 +110,8 @@ std::string SampleText(const Sample& sample) {
   Families out;
   out.Add("graphdb_build_info", "Version and node id, always 1", MetricType::Gauge,
           {{"version", sample.version}, {"node", sample.node}}, 1);
-  out.Gauge("graphdb_ready", "1 if the node is serving in a formed cluster", sample.ready ? 1 : 0);
+  out.Gauge("graphdb_ready", "1 if /readyz succeeds",
+            sample.ready && sample.problem.empty() ? 1 : 0);
   AddRaft(sample.raft, &out);
   AddHealthMetrics(sample.health, &out);
   out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",

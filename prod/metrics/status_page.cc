@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -41,6 +43,7 @@ th { white-space: nowrap; } .good { color: var(--good); } .bad { color: var(--ba
 #health { border-left: .4rem solid; background: #8881; padding: .2rem 1rem; margin: 1rem 0; }
 #health h2 { font-size: 1.25rem; margin: .5rem 0; }
 #health p { color: CanvasText; margin: .4rem 0; }
+#nodes td:last-child { overflow-wrap: anywhere; min-width: 12rem; } time { white-space: nowrap; }
 code { background: #8883; padding: 0 .2rem; }
 .charts { display: flex; flex-wrap: wrap; gap: 1.5rem; } figure { margin: 0; flex: 1 1 20rem; }
 svg text { fill: currentColor; font-size: 12px; } svg line { stroke: var(--line); }
@@ -58,11 +61,12 @@ std::string Word(absl::string_view name, absl::string_view prefix) {
   return absl::AsciiStrToLower(absl::StripPrefix(name, prefix));
 }
 
-v1::MemberInfo MemberOf(const StatusView& view, const std::string& name) {
+// The list of members needs a majority of the meta group.
+std::string MembershipWord(const StatusView& view, const std::string& name) {
   for (const v1::MemberInfo& member : view.members.nodes()) {
-    if (member.name() == name) return member;
+    if (member.name() == name) return Word(v1::MemberInfo::State_Name(member.state()), "");
   }
-  return {};
+  return "unknown";
 }
 
 // Escapes the text, and shows what is between backticks as code.
@@ -76,31 +80,79 @@ std::string Prose(absl::string_view text) {
   return out;
 }
 
+// Empty if there is no backup, or if it protects the data.
+std::string BackupAlarm(const v1::BackupStatus& backup) {
+  if (!backup.has_settings() || !backup.waiting().empty()) return "";
+  if (!backup.has_newest()) return "Nothing can be restored from the backup.";
+  return backup.running() && !backup.problem().empty() ? "The backup is failing." : "";
+}
+
+// What is wrong although every group has its replicas, such as a full disk.
+std::vector<std::string> OtherAlarms(const StatusView& view) {
+  std::vector<std::string> alarms;
+  std::vector<std::string> unwell;
+  for (const v1::NodeStatus& node : view.cluster.nodes()) {
+    if (node.health() != v1::HEALTHY) unwell.push_back(node.name());
+  }
+  if (!unwell.empty() && view.cluster.health().problems().empty())
+    alarms.push_back(absl::StrCat("Not healthy: ", absl::StrJoin(unwell, ", "), "."));
+  if (std::string alarm = BackupAlarm(view.backup); !alarm.empty())
+    alarms.push_back(std::move(alarm));
+  return alarms;
+}
+
+struct Headline {
+  const char* style;
+  const char* text;
+};
+
+Headline HeadlineOf(const v1::ClusterHealth& health, bool has_alarms) {
+  if (health.groups().empty()) return {"warn", "The health of the cluster is not known"};
+  const v1::GroupHealth& first = health.groups(0);
+  if (first.group() == kMetaGroup.value() && cluster::IsUnavailable(first))
+    return {"bad", "Outage: no shard serves without the meta group"};
+  if (absl::c_any_of(health.groups(), cluster::IsUnavailable))
+    return {"bad", "Outage: requests fail or time out"};
+  if (!health.problems().empty()) return {"warn", "All shards serve, but replicas are missing"};
+  if (has_alarms) return {"warn", "All shards serve, but the cluster needs attention"};
+  return {"good", "All shards are available"};
+}
+
 // The state of the whole cluster comes first, because a ready node says nothing about that.
-std::string Banner(const v1::ClusterHealth& health) {
-  if (health.groups().empty()) {
-    return "<div id=health class=warn><h2>The health of the cluster is not known</h2></div>\n";
-  }
-  std::string out = "<div id=health class=good><h2>All shards are available</h2>\n";
-  if (absl::c_any_of(health.groups(), cluster::IsUnavailable)) {
-    out = "<div id=health class=bad><h2>Outage: requests fail or time out</h2>\n";
-  } else if (!health.problems().empty()) {
-    out = "<div id=health class=warn><h2>All shards serve, but replicas are missing</h2>\n";
-  }
+std::string Banner(const StatusView& view) {
+  const v1::ClusterHealth& health = view.cluster.health();
+  const std::vector<std::string> alarms = OtherAlarms(view);
+  const Headline headline = HeadlineOf(health, !alarms.empty());
+  std::string out =
+      absl::StrCat("<div id=health class=", headline.style, "><h2>", headline.text, "</h2>\n");
   for (const std::string& problem : health.problems()) {
     absl::StrAppend(&out, "<p><b>", Prose(problem), "</b></p>\n");
   }
   for (const std::string& remedy : health.remedies()) {
     absl::StrAppend(&out, "<p>", Prose(remedy), "</p>\n");
   }
+  for (const std::string& alarm : alarms)
+    absl::StrAppend(&out, "<p><b>", Text(alarm), "</b></p>\n");
   return out + "</div>\n";
 }
 
 std::string OwnState(const StatusView& view) {
-  if (!view.problem.empty()) return "<b class=bad>Not ready: " + Text(view.problem) + "</b>";
+  if (!view.problem.empty()) return "<b class=bad>Not ready: " + Prose(view.problem) + "</b>";
   const v1::ClusterHealth& health = view.cluster.health();
   const bool whole = !health.groups().empty() && health.problems().empty();
   return whole ? "<b class=good>Ready</b>" : "This node accepts requests";
+}
+
+// A node is also degraded through no fault of its own.
+std::string NoteOn(const v1::NodeStatus& node, const v1::ClusterHealth& health) {
+  if (!node.note().empty() || node.health() != v1::DEGRADED) return node.note();
+  std::vector<uint32_t> groups;
+  for (const v1::GroupHealth& group : health.groups()) {
+    if (cluster::IsUnavailable(group) && absl::c_linear_search(group.current(), node.name()))
+      groups.push_back(group.group());
+  }
+  return groups.empty() ? ""
+                        : "it waits for the other replicas of " + cluster::GroupListText(groups);
 }
 
 std::string Nodes(const StatusView& view) {
@@ -116,8 +168,8 @@ std::string Nodes(const StatusView& view) {
                     Text(node.client_address()),
                     "<td class=", node.health() == v1::HEALTHY ? "good>" : "bad>",
                     Word(v1::NodeHealth_Name(node.health()), "NODE_"), "<td>",
-                    Word(v1::MemberInfo::State_Name(MemberOf(view, node.name()).state()), ""),
-                    "<td>", node.shards_led_size(), "<td>", Text(node.note()), "\n");
+                    MembershipWord(view, node.name()), "<td>", node.shards_led_size(), "<td>",
+                    Prose(NoteOn(node, view.cluster.health())), "\n");
   }
   return out + "</table></div>\n";
 }
@@ -133,7 +185,7 @@ const char* Cell(const StatusView& view, const std::string& node, const v1::Grou
   if (among(group.down())) return "<td class=down>&times;";
   if (among(group.awaited())) return "<td class=down>+";
   if (among(group.copying())) return "<td class=moving>+";
-  if (among(group.behind())) return "<td class=moving>B";
+  if (among(group.behind())) return "<td class=moving>!";
   if (!among(group.current())) return "<td>";
   if (group.leader() == node) return "<td class=leader>L";
   return IsGivingUp(view, node, group.group()) ? "<td class=moving>&minus;" : "<td class=replica>R";
@@ -153,9 +205,11 @@ std::string Shards(const StatusView& view) {
     for (const v1::GroupHealth& group : groups) out += Cell(view, node.name(), group);
   }
   return out +
-         "</table></div>\n<p class=quiet>L leader, R replica, B replica that is behind, "
+         "</table></div>\n<p class=quiet>L leader, R replica, ! replica that is behind or damaged, "
          "&times; replica that is down, + replica being added (red: its node is down), "
-         "&minus; replica being removed. A red heading marks an unavailable group.</p>\n";
+         "&minus; replica being removed. A red heading marks an unavailable group, and an amber "
+         "one "
+         "a group that is short of replicas.</p>\n";
 }
 
 std::string Moves(const StatusView& view) {
@@ -178,6 +232,16 @@ std::string Moves(const StatusView& view) {
   return out + "</ul>\n";
 }
 
+std::string ZoneCell(const v1::ClusterStatus& cluster, const v1::ZoneStatus& zone) {
+  const auto answers = [&zone](const v1::NodeStatus& node) {
+    return node.health() != v1::UNREACHABLE && absl::c_linear_search(zone.nodes(), node.name());
+  };
+  if (absl::c_none_of(cluster.nodes(), answers)) return "<td class=bad>it is already down\n";
+  if (zone.groups_lost().empty()) return "<td class=good>the cluster keeps serving\n";
+  return absl::StrCat("<td class=bad>no majority in ", zone.groups_lost_size(), " of ",
+                      cluster.num_shards() + 1, " groups\n");
+}
+
 std::string Zones(const v1::ClusterStatus& cluster) {
   std::string out;
   if (!cluster.zones().empty())
@@ -185,21 +249,25 @@ std::string Zones(const v1::ClusterStatus& cluster) {
         "<h2>Zones</h2>\n<div class=scroll><table id=zones><tr><th>Zone<th>Nodes<th>If it fails\n";
   for (const v1::ZoneStatus& zone : cluster.zones()) {
     absl::StrAppend(&out, "<tr><th>", zone.name().empty() ? "(none)" : Text(zone.name()), "<td>",
-                    Text(absl::StrJoin(zone.nodes(), ", ")),
-                    zone.groups_lost().empty()
-                        ? "<td class=good>the cluster keeps serving\n"
-                        : absl::StrCat("<td class=bad>no majority in ", zone.groups_lost_size(),
-                                       " of ", cluster.num_shards() + 1, " groups\n"));
+                    Text(absl::StrJoin(zone.nodes(), ", ")), ZoneCell(cluster, zone));
   }
   if (!out.empty()) out += "</table></div>\n";
   if (!cluster.repair_note().empty())
-    absl::StrAppend(&out, "<p class=bad>Automatic repair: ", Text(cluster.repair_note()), "</p>\n");
+    absl::StrAppend(&out, "<p class=bad>Automatic repair: ", Prose(cluster.repair_note()),
+                    "</p>\n");
   return out;
 }
 
-std::string TimeOf(const v1::Moment& moment) {
-  return absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", absl::FromUnixMillis(moment.unix_ms()),
+std::string TimeOf(int64_t unix_ms) {
+  return absl::FormatTime("<time>%Y-%m-%dT%H:%M:%SZ</time>", absl::FromUnixMillis(unix_ms),
                           absl::UTCTimeZone());
+}
+
+const char* BackupActivity(const v1::BackupStatus& backup) {
+  if (!backup.running()) return "<b class=bad>Stopped</b>";
+  if (!backup.problem().empty()) return "<b class=bad>Failing</b>";
+  if (!backup.waiting().empty()) return "<b class=warn>Waiting</b>";
+  return backup.has_newest() ? "<b class=good>Running</b>" : "<b class=warn>Running</b>";
 }
 
 std::string Backup(const StatusView& view) {
@@ -207,17 +275,23 @@ std::string Backup(const StatusView& view) {
   std::string out = "<h2>Backup</h2>\n<p id=backup>";
   if (!backup.has_settings()) return out + "No continuous backup has been started.</p>\n";
   const bool failing = !backup.problem().empty();
-  const char* const activity = backup.waiting().empty() ? "Running" : "Waiting";
-  absl::StrAppend(&out, backup.running() && !failing ? "<b class=good>" : "<b class=bad>",
-                  backup.running() ? (failing ? "Failing" : activity) : "Stopped", "</b>",
+  absl::StrAppend(&out, BackupActivity(backup),
                   view.shows_backup_target ? ", to " + Text(backup.settings().url()) : "",
                   backup.encrypted() ? ", encrypted. " : ". ");
   if (backup.has_newest()) {
-    absl::StrAppend(&out, "The newest restorable moment is ", TimeOf(backup.newest()), ", ",
-                    backup.age_ms() / 1000, " s ago. The last full snapshot is of ",
-                    TimeOf(backup.last_full()), ".</p>\n");
-  } else {
+    absl::StrAppend(&out, "The newest restorable moment is ", TimeOf(backup.newest().unix_ms()),
+                    ", ", backup.age_ms() / 1000, " s ago, and the oldest is ",
+                    TimeOf(backup.oldest().unix_ms()), ". The last full snapshot is of ",
+                    TimeOf(backup.last_full().unix_ms()), ".</p>\n");
+  } else if (backup.running()) {
     out += "Nothing can be restored until a full snapshot is complete.</p>\n";
+  } else {
+    out += Prose("Nothing can be restored; run `graphdb-cli backup start`.") + "</p>\n";
+  }
+  if (backup.losses() > 0) {
+    absl::StrAppend(&out, "<p class=warn>Part of the backup was found to be lost at ",
+                    TimeOf(backup.last_loss_unix_ms()),
+                    view.shows_backup_target ? ": " + Text(backup.last_loss()) : "", ".</p>\n");
   }
   if (!backup.waiting().empty()) absl::StrAppend(&out, "<p>", Text(backup.waiting()), "</p>\n");
   if (!backup.warnings().empty()) {
@@ -308,7 +382,7 @@ std::string Chart(const char* title, const std::deque<History::Point>& history,
 std::string StatusPage(const StatusView& view) {
   const std::string node = Text(view.node);
   return absl::StrCat(kHead, "<title>", node, " - GraphDB</title></head><body>\n<h1>GraphDB ", node,
-                      "</h1>\n", Banner(view.cluster.health()), "<p id=state>", OwnState(view),
+                      "</h1>\n", Banner(view), "<p id=state>", OwnState(view),
                       " <span class=quiet>&middot; version ", Text(view.version),
                       view.cluster.cluster_id().empty()
                           ? ""

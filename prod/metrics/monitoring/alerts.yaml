@@ -16,7 +16,9 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is not serving"
+          summary: "{{ $labels.instance }} is not ready"
+          description: >-
+            Its /readyz gives the reason. A replaced node is not ready until it has its replicas.
       - alert: GraphDBGroupWithoutLeader
         expr: >-
           sum by (job, group) (graphdb_raft_leader) == 0
