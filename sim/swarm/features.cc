@@ -148,8 +148,9 @@ void DrawZones(Random& rng, RunOptions* options) {
 
 void DrawHealth(Random& rng, RunOptions* options) {
   options->drill = Drill::kHealth;
-  if (rng.Chance(1, 3)) return;
-  options->nodes = static_cast<uint32_t>(rng.Between(5, 6));
+  if (rng.Chance(1, 4)) return;
+  // Only six nodes have a zone with a second dead node that a plan could choose.
+  options->nodes = rng.Chance(1, 3) ? 5 : 6;
   options->shards = 4;
 }
 

@@ -1,4 +1,4 @@
-// Some nodes or a zone fail, a node is replaced, or the replication factor rises. Meanwhile the
+// Some nodes or a zone fail, a node is replaced, and the replication factor rises. Meanwhile the
 // reported health, the readiness of each node and the plans of commands must fit what is true.
 #include <cstdint>
 #include <string>
@@ -23,15 +23,15 @@ class HealthDrill {
 
   void Run() {
     world_.SetReshaping(true);
-    const bool zoned = console_.nodes().size() % kCopies == 0 && console_.rng().Chance(1, 2);
+    const bool zoned = console_.nodes().size() % kCopies == 0 && console_.rng().Chance(2, 3);
     if (zoned) GiveZones();
-    console_.Insist(MembersCommand(absl::StrCat("balance { replication_factor: ", kCopies, " }")));
-    AwaitRest();
-    if (!console_.ok()) return;
-    const uint64_t dice = console_.rng().Below(8);
-    if (dice < 2) return ReplaceANode();
-    if (dice == 2) return RaiseTheFactor();
-    LoseNodes(zoned && dice < 6 ? DrawZone() : DrawVictims());
+    if (!Spread()) return;
+    LoseNodes(DrawVictims(), /*drains=*/false);
+    if (!Spread()) return;
+    LoseNodes(zoned ? DrawZone() : DrawDispensable(), /*drains=*/true);
+    if (!Spread()) return;
+    ReplaceANode();
+    if (console_.ok()) RaiseTheFactor();
   }
 
  private:
@@ -70,6 +70,14 @@ class HealthDrill {
     AwaitReadiness(console_.nodes(), true);
   }
 
+  // Returns false if the run has ended.
+  bool Spread() {
+    if (!console_.ok()) return false;
+    console_.Insist(MembersCommand(absl::StrCat("balance { replication_factor: ", kCopies, " }")));
+    AwaitRest();
+    return console_.ok();
+  }
+
   void GiveZones() {
     console_.Note("give each node a zone");
     for (const NodeId node : console_.nodes()) {
@@ -99,7 +107,20 @@ class HealthDrill {
     return victims;
   }
 
-  void LoseNodes(const std::vector<NodeId>& victims) {
+  // One node, and a second one if every group keeps its majority without both.
+  std::vector<NodeId> DrawDispensable() {
+    const NodeId first = console_.DrawNode();
+    const HealthOracle::Groups& groups = oracle_.Look();
+    for (const NodeId second : console_.AllBut(first)) {
+      const uint64_t both = uint64_t{1} << first.value() | uint64_t{1} << second.value();
+      const auto survives = [both](const auto& one) { return one.second.HasMajorityWithout(both); };
+      if (absl::c_all_of(groups, survives)) return {first, second};
+    }
+    return {first};
+  }
+
+  // The command that follows is a drain of a victim if `drains`, and otherwise any that plans.
+  void LoseNodes(const std::vector<NodeId>& victims, bool drains) {
     console_.Note(absl::StrCat(victims.size(), " nodes fail"));
     const v1::MembershipState before = List();
     oracle_.Look();
@@ -118,25 +139,32 @@ class HealthDrill {
     if (!has_all) GRAPHDB_COVER("drill.health_majority_lost");
     AwaitReadiness(running, has_meta);
     const std::string drained = NodeName(console_.Pick(victims));
-    if (has_meta) PlanAround(victims, before, drained, has_all && running.size() >= kCopies);
+    if (has_meta) {
+      const std::string drain = "drain: '" + drained + "'";
+      const std::string action = drains ? drain : DrawPlan(before, drained);
+      const CallResult result = PlanAround(victims, before, action);
+      if (drains && has_all && running.size() >= kCopies) AwaitDrained(drained, result);
+    }
     console_.Calm();
     console_.SetGateways(console_.nodes());
     console_.Insist(MembersCommand("cancel_drain: '" + drained + "'"));
     AwaitRest();
   }
 
-  // Rule H3. A command may be refused, unless it is a drain that `must_end`.
-  void PlanAround(const std::vector<NodeId>& victims, const v1::MembershipState& before,
-                  const std::string& drained, bool must_end) {
-    const std::string drain = "drain: '" + drained + "'";
+  std::string DrawPlan(const v1::MembershipState& before, const std::string& victim) {
     const auto shard = static_cast<int>(console_.rng().Below(console_.shards()));
-    const std::string action = console_.Pick<std::string>(
-        {drain, drain, "balance {}",
+    return console_.Pick<std::string>(
+        {"drain: '" + victim + "'", "balance {}",
          absl::StrCat("balance { replication_factor: ", kCopies + 1, " }"),
          absl::StrCat("move { shard: ", shard, " from: '", before.shards(shard).target(0),
-                      "' to: '", drained, "' }")});
+                      "' to: '", victim, "' }")});
+  }
+
+  // Rule H3. The command may be refused.
+  CallResult PlanAround(const std::vector<NodeId>& victims, const v1::MembershipState& before,
+                        const std::string& action) {
     console_.Note(action);
-    const CallResult result = console_.Settle(MembersCommand(action));
+    CallResult result = console_.Settle(MembersCommand(action));
     const v1::MembershipState after = List();
     for (int i = 0; i < after.shards_size(); ++i) {
       for (const NodeId node : victims) {
@@ -147,7 +175,10 @@ class HealthDrill {
       }
     }
     oracle_.CheckOnce();
-    if (action != drain || !must_end) return;
+    return result;
+  }
+
+  void AwaitDrained(const std::string& drained, const CallResult& result) {
     GRAPHDB_COVER("drill.health_dead_node_drained");
     console_.ExpectAnswer(Succeeded(result), "a dead node cannot be drained", result);
     console_.Eventually([&]() -> MaybeViolation {
