@@ -300,9 +300,9 @@ absl::Status Server::Impl::StartNode() {
 
 void Server::Impl::WatchReadiness() {
   const bool now = node->ready() && !draining;
+  service->SetServing(now && node->WhyNotReady().empty());
   if (now != serving) {
     serving = now;
-    service->SetServing(now);
     if (now) SettleDamageNote(config);
     log.Log(env::LogLevel::kInfo, "server", now ? "ready" : "not ready");
   }

@@ -173,6 +173,8 @@ Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
     if (answer->has_replicas()) reports[i].replicas = answer->replicas();
   }
   (void)co_await AskForMissingReplicas(context, &reports);
+  for (uint32_t i = 0; i < reports.size(); ++i)
+    reports[i].damage = context.host.DamageOf(NodeId(i));
   co_return reports;
 }
 

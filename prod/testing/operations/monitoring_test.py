@@ -92,7 +92,7 @@ class MonitoringTest(ClusterTest):
         node = cluster.nodes[1]
         eventually("each zone may fail", lambda: get(node, "/")[1].count("keeps serving") == 3)
         page = self.browse(node, "backup")
-        for part in ("zone-3", ">Running<", "/&lt;b&gt;", "The newest restorable moment is 20"):
+        for part in ("zone-3", ">Running<", "/&lt;b&gt;", "newest restorable moment is <time>20"):
             self.assertIn(part, page)
         cluster.nodes[2].kill()
         eventually("no other zone may", lambda: get(node, "/")[1].count("no majority in") == 2)

@@ -30,7 +30,7 @@ class ScrubTest(ClusterTest):
         cluster.start()
         cluster.cli("exec", FILL)
         self.assertTrue(cluster.json("cluster", "scrub", "start")["complete"])
-        cluster.cli("raft", "compact")
+        cluster.cli("raft", "snapshot")
         return cluster
 
     def expect_healed(self, cluster, victim):
@@ -54,6 +54,11 @@ class ScrubTest(ClusterTest):
         self.assertEqual(findings[1:], ["", ""])
         self.assertIn("node rebuild node1", cluster.cli("cluster", "status"))
         self.assertIn("graphdb_scrub_damaged 1\n", get(victim, "/metrics")[1])
+        self.assertIn("graphdb_ready 0\n", get(victim, "/metrics")[1])
+        eventually("the page names the damage", lambda: "damaged: node1" in get(second, "/")[1])
+        self.assertEqual(cluster.attempt("node", "can-stop", second.name).returncode, 1)
+        eventually("the damaged node may stop",
+                   lambda: cluster.attempt("node", "can-stop", victim.name).returncode == 0)
         self.refused(cluster.attempt("node", "rebuild", second.name), 1, "node1 is damaged")
 
         cluster.cli("--timeout", 90, "node", "rebuild", victim.name)

@@ -184,6 +184,14 @@ class DamageDrill {
       for (const NodeId node : console_.nodes()) {
         const auto i = static_cast<int>(node.value());
         const bool advised = absl::StrContains(status.nodes(i).note(), "node rebuild");
+        const auto relies_on_it = [&](const v1::GroupHealth& group) {
+          return group.group() == shard_.value() &&
+                 absl::c_linear_search(group.current(), NodeName(node));
+        };
+        if (damaged_.contains(node) && absl::c_any_of(status.health().groups(), relies_on_it)) {
+          return Violation{
+              "", "a damaged replica is called current", {.nodes = {node}, .groups = {shard_}}};
+        }
         if (IsTrue(report.nodes(i).record().damage(), node) && advised == damaged_.contains(node))
           continue;
         return Violation{"",
