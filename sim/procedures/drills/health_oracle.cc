@@ -41,12 +41,16 @@ bool HealthOracle::Group::HasMajorityWithout(uint64_t nodes) const {
 }
 
 const HealthOracle::Groups& HealthOracle::Look() {
-  for (auto& [id, group] : groups_) group.holders = 0;
+  for (auto& [id, group] : groups_) group.holders = group.known_voters = 0;
   for (const NodeId node : console_.nodes()) {
     console_.world().VisitReplicas(node, [&](const ReplicaView& view) {
       if (view.applied == LogIndex(0)) return;
       Group& group = groups_[view.group];
       group.holders |= MaskOf(node);
+      if (group.known_voters == 0 || view.config_epoch > group.known_epoch) {
+        group.known_epoch = view.config_epoch;
+        group.known_voters = view.voting_nodes;
+      }
       if (group.voters != 0 && view.config_epoch <= group.epoch) return;
       group.epoch = view.config_epoch;
       group.voters = view.voting_nodes;
@@ -105,7 +109,9 @@ MaybeViolation HealthOracle::Inexactness(const v1::ClusterHealth& health) const 
   for (const v1::GroupHealth& shown : health.groups()) {
     const ShardId id(static_cast<uint16_t>(shown.group()));
     const Group& group = groups_.at(id);
-    const uint64_t down = group.voters & ~group.holders;
+    // The newest config may have died with all its voters, while removed replicas survive.
+    const uint64_t voters = group.known_voters != 0 ? group.known_voters : group.voters;
+    const uint64_t down = voters & ~group.holders;
     auto state = down == 0 ? v1::GroupHealth::WHOLE : v1::GroupHealth::SHORT;
     if (!group.HasMajorityWithout(0)) state = v1::GroupHealth::NO_MAJORITY;
     whole = whole && down == 0;

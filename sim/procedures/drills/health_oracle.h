@@ -22,6 +22,8 @@ class HealthOracle {
     uint64_t voters = 0;
     bool joint = false;
     uint64_t holders = 0;  // running nodes whose replicas have data
+    LogIndex known_epoch;  // of the newest config that one of those has
+    uint64_t known_voters = 0;
 
     bool HasMajorityWithout(uint64_t nodes) const;
     friend bool operator==(const Group&, const Group&) = default;
