@@ -119,7 +119,7 @@ class Side : public Machine {
   int Logged() const {
     v1::ReadChanges all;
     all.set_end(1000);
-    return ReadChanges(kShard, engine(), all, {1000, 1 << 20})->records_size();
+    return ReadChanges(kShard, engine(), all, {1000, 1 << 30})->records_size();
   }
 };
 

@@ -58,7 +58,7 @@ TEST(TransactionBufferTest, ADeletionHasTheEarlierStateOnlyInBefore) {
     EXPECT_TRUE(change.deleted());
     EXPECT_TRUE(change.node().labels().empty());
     EXPECT_EQ(change.before().node_value().ShortDebugString(),
-              change.node().id() == 1 ? R"(id: 1 labels: "City")" : "");
+              change.node().id() == 1 ? R"(id: 1 labels: "City" properties { })" : "");
   }
 }
 

@@ -29,6 +29,7 @@ absl::StatusOr<v1::BackupStatus> BackupOf(client::Client* side) {
 
 bool StepApplies(MigrationStep step, const v1::MigrationStatus& status) {
   if (step == MigrationStep::kAfterCutover) return status.cluster_is_primary();
+  if (step == MigrationStep::kAfterRollback) return IsRunning(status);
   return IsRunning(status) && (step == MigrationStep::kCutover || status.cluster_is_primary());
 }
 
@@ -43,7 +44,7 @@ void WarnAboutBackup(Invocation& call, MigrationStep step, const std::string& so
   ConnectOptions at_source = SourceTarget(source, *status);
   at_source.long_running = false;
   at_source.timeout = limit;
-  const bool back = step == MigrationStep::kRollback;
+  const bool back = step == MigrationStep::kRollback || step == MigrationStep::kAfterRollback;
   const char* const primary = back ? "the source" : "the cluster";
   const char* const follower = back ? "the cluster" : "the source";
   const auto warn = [&call](const auto&... words) {

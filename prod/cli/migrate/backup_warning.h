@@ -9,7 +9,7 @@
 
 namespace graphdb::cli {
 
-enum class MigrationStep { kCutover, kRollback, kAfterCutover };
+enum class MigrationStep { kCutover, kRollback, kAfterCutover, kAfterRollback };
 
 // Prints at most one warning, and never fails. `source` is the value of --source, or empty.
 void WarnAboutBackup(Invocation& call, MigrationStep step, const std::string& source = "");

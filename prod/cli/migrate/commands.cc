@@ -32,16 +32,10 @@ void WarnOfFeedLoss(const v1::MigrationStatus& status, const Console& console) {
   if (status.has_feed_loss()) PrintError("warning: " + status.feed_loss().warning(), console);
 }
 
-void WarnBefore(Invocation& call, const v1::MigrateRequest& request) {
-  if (request.has_cutover()) WarnAboutBackup(call, MigrationStep::kCutover);
-  if (request.has_rollback()) WarnAboutBackup(call, MigrationStep::kRollback);
-  if (request.has_finalize()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
-}
-
 ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outcome& outcome) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
-  WarnBefore(call, request);
+  if (request.has_finalize()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) {
     const ExitCode code = ReportUnanswered(response.status(), call.console());
@@ -61,6 +55,11 @@ ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outco
   }
   if (request.has_cutover() || request.has_rollback()) {
     WarnOfFeedLoss(response->status(), call.console());
+  }
+  // Only now, so that a side which is slow to answer does not delay the switch.
+  if (request.has_cutover()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
+  if (request.has_rollback() && response->changed()) {
+    WarnAboutBackup(call, MigrationStep::kAfterRollback);
   }
   return kOk;
 }
@@ -183,7 +182,7 @@ ExitCode DryRun(Invocation& call, const v1::MigrateRequest& request) {
   const Console& console = call.console();
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
-  WarnBefore(call, request);
+  WarnAboutBackup(call, request.has_cutover() ? MigrationStep::kCutover : MigrationStep::kRollback);
   const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
   if (!response.ok()) return Report(response.status(), console);
   const v1::MigrationStatus& status = response->status();
