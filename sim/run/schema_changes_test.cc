@@ -50,7 +50,7 @@ struct Case {
 
 // Each plan is tried with seeds from 1 on, so that a change of the schedule does not outdate it.
 TEST(SchemaRunTest, APlanIsCleanAndFailsWithItsPlantedBug) {
-  constexpr uint64_t kSeedsMax = 60;
+  constexpr uint64_t kSeedsMax = 200;  // about one seed in 30 finds the first mutant
   const Case cases[] = {
       {"rule-M6.file-in-force", "schema_ms=5 load_ms=30 transfer=restore rounds=chained,chained"},
       {"rule-M6.restore-delta", "schema_ms=60 load_ms=200 transfer=restore"},

@@ -84,7 +84,7 @@ bool DrawNeverThere(const Draw& draw, NodeId node, FaultPlan* forming_plan) {
 Duration DrawOnset(const Draw& draw) {
   const int64_t end_ms = draw.options.duration.milliseconds() - 1;
   const int64_t joined_ms = draw.options.join_delay.milliseconds() * draw.options.nodes + 500;
-  const int64_t late_ms = end_ms - 1'500;
+  const int64_t late_ms = std::max<int64_t>(end_ms - 1'500, 0);
   const int64_t first_ms = draw.rng.Chance(1, 4) ? late_ms : std::min(joined_ms, late_ms);
   return Milliseconds(draw.rng, first_ms, end_ms);
 }

@@ -134,7 +134,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if server.tries[self.command, self.path] % 2 == 1:
             fault = PASSING_FAULTS[server.faults["flaky"] % len(PASSING_FAULTS)]
             server.faults["flaky"] += 1
-            raise _Refusal(*fault) if fault else ConnectionAbortedError
+            raise _Refusal(*fault) if fault else ConnectionAbortedError()
 
     def assume_role(self, body: bytes) -> bytes:
         form, server = dict(urllib.parse.parse_qsl(body.decode())), self.server
