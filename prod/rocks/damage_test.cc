@@ -174,6 +174,14 @@ TEST_F(DamageTest, AScanFailsAtAFileThatWasTruncatedAfterItWasOpened) {
   }
 }
 
+TEST_F(DamageTest, OpeningNamesATableThatHasLostTheEndOfItsFooter) {
+  kv_.reset();
+  for (int cut = 1; cut <= 8; ++cut) {
+    std::filesystem::resize_file(tables_[1], std::filesystem::file_size(tables_[1]) - 1);
+    EXPECT_TRUE(Names(Open(), tables_[1])) << cut;
+  }
+}
+
 TEST_F(DamageTest, AScanFailsWhicheverOfItsReadsFails) {
   for (int failing = 1;; ++failing) {
     ASSERT_TRUE(Open().ok());

@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <optional>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/match.h"
@@ -35,6 +36,20 @@ bool Selects(const env::KvVerification& what, const rocksdb::LiveFileMetaData& f
 }
 
 }  // namespace
+
+std::vector<std::string> TablesThatDoNotOpen(const rocksdb::Options& options,
+                                             const std::string& folder) {
+  std::vector<std::string> names;
+  std::vector<std::string> paths;
+  if (!options.env->GetChildren(folder, &names).ok()) return paths;
+  std::ranges::sort(names);
+  for (const std::string& name : names) {
+    if (!name.ends_with(".sst")) continue;
+    std::string path = absl::StrCat(folder, "/", name);
+    if (rocksdb::SstFileReader(options).Open(path).IsCorruption()) paths.push_back(std::move(path));
+  }
+  return paths;
+}
 
 FileVerifier::FileVerifier(rocksdb::DB& db)
     : db_(db), env_(db.GetEnv(), [this](rocksdb::IOStatus status, size_t bytes) {

@@ -17,12 +17,18 @@
 #include <cstdint>
 #include <mutex>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/env/kv_engine.h"
 #include "prod/rocks/observed_env.h"
 
 namespace graphdb::prod {
+
+// The paths of the table files in `folder` whose footer or index is damaged. RocksDB blames the
+// manifest for some of those when it opens a database.
+std::vector<std::string> TablesThatDoNotOpen(const rocksdb::Options& options,
+                                             const std::string& folder);
 
 class FileVerifier {
  public:

@@ -405,8 +405,15 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   rocksdb::DB* db = nullptr;
   const absl::Status opened = ToStatus(rocksdb::DB::Open(rocks, options.folder, &db));
   if (!opened.ok()) {
-    return absl::Status(opened.code(),
-                        absl::StrCat(opened.message(), " (in ", options.folder, ")"));
+    std::string message = absl::StrCat(opened.message(), " (in ", options.folder, ")");
+    if (absl::IsDataLoss(opened) && !absl::StrContains(message, ".sst")) {
+      rocksdb::Options tables = impl->table_options;
+      tables.env = env;
+      for (const std::string& path : TablesThatDoNotOpen(tables, options.folder)) {
+        absl::StrAppend(&message, "; ", path, " is damaged");
+      }
+    }
+    return absl::Status(opened.code(), message);
   }
   impl->db.reset(db);
   impl->manifest.Record(*db);
