@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/shard/cluster_version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "prod/client/grpc_transport.h"
@@ -313,6 +314,12 @@ TEST_F(SingleNodeTest, APortAcceptsAgainAfterItRanOutOfFiles) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   httplib::Client http("http://" + cluster->metrics_address(0));
   ASSERT_EQ(http.Get("/readyz")->status, 200);
+  // While its cluster version rises, a new node writes its identity file, and stops if it cannot.
+  const std::string newest = absl::StrCat("cluster to version ", shard::kNewestClusterVersion);
+  for (int polls = 0; cluster->log(0).find(newest) == std::string::npos; ++polls) {
+    ASSERT_LT(polls, 1200) << cluster->log(0);
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  }
   const pid_t pid = cluster->process(0)->pid();
   rlimit before{};
   ASSERT_EQ(prlimit(pid, RLIMIT_NOFILE, nullptr, &before), 0);

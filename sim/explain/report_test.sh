@@ -24,7 +24,7 @@ scenario() {
 # explain FILE [MUTANT]: sets `output` to the story of the first seed that fails.
 explain() {
   local run=(--scenario "$1" --mutate "${2:-}") seed
-  seed=$("$sim" run "${run[@]}" --seeds 1..20 --fail-fast --jobs 1 |
+  seed=$("$sim" run "${run[@]}" --seeds 1..100 --fail-fast --jobs 1 |
     sed -n 's/^seed \([0-9]*\): verdict: FAILED.*/\1/p')
   output=$("$sim" explain "${run[@]}" --seed "${seed:-1}")
 }
