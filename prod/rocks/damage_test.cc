@@ -62,8 +62,9 @@ class DamageTest : public ::testing::Test {
     };
     options.env = &env_;
     auto kv = RocksKv::Open(options);
-    if (kv.ok()) kv_ = *std::move(kv);
-    return kv.status();
+    if (!kv.ok()) return kv.status();
+    kv_ = *std::move(kv);
+    return absl::OkStatus();
   }
   absl::Status Await(const std::function<void(env::KvEngine::Done)>& start) {
     std::optional<absl::Status> result;

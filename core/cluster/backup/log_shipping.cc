@@ -145,7 +145,7 @@ Task<absl::StatusOr<bool>> HasFollowed(const Context& context, Timestamp since) 
 
 // The note makes a restore warn that the data of the migration is not in this backup.
 Task<absl::Status> WaitForCutover(const Context& context, v1::MetaStateView meta, StoreRef store) {
-  const v1::BackupState before = meta.backup();
+  const v1::BackupState& before = meta.backup();
   if (before.waiting()) co_return absl::OkStatus();
   if (before.has_through()) {
     const Timestamp through(before.through().timestamp());
