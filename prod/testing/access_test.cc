@@ -95,7 +95,8 @@ std::vector<Case> Cases() {
   for (const char* text :
        {"cluster_status {}", "stats {}", "raft_stats {}", "shard_map {}", "check_shard_map {}",
         "migrate { status: true }", "migrate { route: true }", "membership { list: true }",
-        "backup { status: true }", "upgrade { status: true }", "changes { until_now: true }"}) {
+        "backup { status: true }", "upgrade { status: true }", "changes { until_now: true }",
+        "scrub {}"}) {
     cases.push_back({"Admin", absl::StrCat("admin { ", text, " }"), v1::ROLE_READER});
   }
   for (const char* text : {"snapshot {}",
@@ -120,6 +121,7 @@ std::vector<Case> Cases() {
                            "backup { verify: true }",
                            "upgrade { hold: true }",
                            "upgrade { finalize: true }",
+                           "scrub { start: true }",
                            "key {}"}) {
     cases.push_back({"Admin", absl::StrCat("admin { ", text, " }"), v1::ROLE_ADMIN});
   }
