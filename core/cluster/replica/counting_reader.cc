@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/damage.h"
+#include "core/cluster/replica/watched_iterator.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -41,35 +42,6 @@ absl::Status CompareTotals(const std::string& node, ShardId shard, const Element
   return MiscountError({node}, shard, "relationships", found.relationships, counted.relationships);
 }
 
-class CountingReader::Iterator final : public env::KvIterator {
- public:
-  Iterator(const CountingReader& reader, std::unique_ptr<env::KvIterator> inner)
-      : reader_(reader), inner_(std::move(inner)) {
-    Look();
-  }
-
-  void Seek(absl::string_view key) override {
-    inner_->Seek(key);
-    Look();
-  }
-  bool Valid() const override { return inner_->Valid(); }
-  void Next() override {
-    inner_->Next();
-    Look();
-  }
-  absl::string_view key() const override { return inner_->key(); }
-  absl::string_view value() const override { return inner_->value(); }
-  absl::Status status() const override { return inner_->status(); }
-
- private:
-  void Look() {
-    if (inner_->Valid()) reader_.Note(inner_->key(), inner_->value());
-  }
-
-  const CountingReader& reader_;
-  const std::unique_ptr<env::KvIterator> inner_;
-};
-
 CountingReader::CountingReader(std::unique_ptr<env::KvReader> snapshot, ShardId group,
                                std::string node)
     : snapshot_(std::move(snapshot)),
@@ -84,7 +56,9 @@ CountingReader::CountingReader(std::unique_ptr<env::KvReader> snapshot, ShardId 
 
 std::unique_ptr<env::KvIterator> CountingReader::Iterate(absl::string_view lower,
                                                          absl::string_view upper) const {
-  return std::make_unique<Iterator>(*this, snapshot_->Iterate(lower, upper));
+  return Watched(snapshot_->Iterate(lower, upper), [this](const env::KvIterator& at) {
+    if (at.Valid()) Note(at.key(), at.value());
+  });
 }
 
 void CountingReader::Note(absl::string_view key, absl::string_view value) const {

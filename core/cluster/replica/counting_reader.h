@@ -62,8 +62,6 @@ class CountingReader final : public env::KvReader {
   absl::Status CheckOwnRecords() const;
 
  private:
-  class Iterator;
-
   void Note(absl::string_view key, absl::string_view value) const;
 
   const std::unique_ptr<env::KvReader> snapshot_;

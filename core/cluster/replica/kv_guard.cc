@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/cluster/replica/watched_iterator.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -14,35 +15,13 @@ void HaltIfFailed(env::Process& process, const absl::Status& status) {
                                                         absl::string_view(status.message()))));
 }
 
-class GuardedIterator final : public env::KvIterator {
- public:
-  GuardedIterator(std::unique_ptr<env::KvIterator> inner, env::Process& process)
-      : inner_(std::move(inner)), process_(process) {
-    Look();
-  }
-
-  void Seek(absl::string_view key) override {
-    inner_->Seek(key);
-    Look();
-  }
-  bool Valid() const override { return inner_->Valid(); }
-  void Next() override {
-    inner_->Next();
-    Look();
-  }
-  absl::string_view key() const override { return inner_->key(); }
-  absl::string_view value() const override { return inner_->value(); }
-  absl::Status status() const override { return inner_->status(); }
-
- private:
-  // The end of the range and damage look alike until the status is asked for.
-  void Look() {
-    if (!inner_->Valid()) HaltIfFailed(process_, inner_->status());
-  }
-
-  const std::unique_ptr<env::KvIterator> inner_;
-  env::Process& process_;
-};
+// The end of the range and damage look alike until the status is asked for.
+std::unique_ptr<env::KvIterator> Guarded(std::unique_ptr<env::KvIterator> inner,
+                                         env::Process& process) {
+  return Watched(std::move(inner), [&process](const env::KvIterator& at) {
+    if (!at.Valid()) HaltIfFailed(process, at.status());
+  });
+}
 
 class GuardedReader final : public env::KvReader {
  public:
@@ -56,7 +35,7 @@ class GuardedReader final : public env::KvReader {
   }
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override {
-    return std::make_unique<GuardedIterator>(inner_->Iterate(lower, upper), process_);
+    return Guarded(inner_->Iterate(lower, upper), process_);
   }
 
  private:
@@ -74,7 +53,7 @@ absl::StatusOr<std::optional<std::string>> KvGuard::Get(absl::string_view key) c
 
 std::unique_ptr<env::KvIterator> KvGuard::Iterate(absl::string_view lower,
                                                   absl::string_view upper) const {
-  return std::make_unique<GuardedIterator>(engine_.Iterate(lower, upper), process_);
+  return Guarded(engine_.Iterate(lower, upper), process_);
 }
 
 std::unique_ptr<env::KvReader> KvGuard::Snapshot() {
