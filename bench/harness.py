@@ -2,6 +2,7 @@
 
 import argparse
 import contextlib
+import math
 import os
 import shutil
 import signal
@@ -36,6 +37,29 @@ class Measurement:
     cpu_seconds: float
     memory_mib: float
     output: str
+
+
+@dataclass
+class Figure:
+    title: str
+    measured: float  # infinite if the work has failed
+    required: float | None
+    target: float | None
+    at_least: bool = False  # otherwise the limits are upper ones
+
+    def reaches(self, limit: float) -> bool:
+        return limit <= self.measured < math.inf if self.at_least else self.measured <= limit
+
+    def missed(self) -> bool:
+        return self.required is not None and not self.reaches(self.required)
+
+    def row(self) -> list[str]:
+        verdict = "" if self.required is None else "MISSED" if self.missed() else "required"
+        if self.target is not None and self.reaches(self.target):
+            verdict = "target"
+        return [self.title, f"{self.measured:.2f}" if math.isfinite(self.measured) else "failed",
+                *("" if limit is None else f"{limit:g}" for limit in (self.required, self.target)),
+                verdict]
 
 
 def note(text: str) -> None:
@@ -185,6 +209,13 @@ def print_markdown(titles: list[str], rows: list[list[str]]) -> None:
     for row in rows:
         print(f"| {' | '.join(row)} |")
     print(flush=True)
+
+
+def report(figures: list[Figure]) -> bool:
+    """Prints the figures, and returns whether all requirements are met."""
+    print_markdown(["Figure", "Measured", "Required", "Target", "Reached"],
+                   [figure.row() for figure in figures])
+    return not any(figure.missed() for figure in figures)
 
 
 def add_common_options(parser: argparse.ArgumentParser) -> None:

@@ -1,16 +1,18 @@
-"""Three nodes of etcd or of GraphDB on loopback."""
+"""Clusters of etcd or of GraphDB on loopback, and the clients that drive the latter over Bolt."""
 
 import argparse
 import contextlib
+import json
 import shutil
 import subprocess
+import tempfile
 import time
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Iterator
+from typing import Any, Iterator
 
-from harness import (StepFailed, free_address, make_cluster, note, run, running_cluster, usage_of,
-                     wait_for_cluster)
+from harness import (Node, StepFailed, free_address, launcher, make_cluster, note, npm_folder, run,
+                     running_cluster, usage_of, wait_for_cluster)
 
 ETCD_START_SECONDS_MAX = 60
 
@@ -70,3 +72,35 @@ def running_graphdb(options: argparse.Namespace, folder: Path) -> Iterator[Serve
     with running_cluster(nodes):
         wait_for_cluster(nodes)
         yield Servers([node.address for node in nodes], [node.server.pid() for node in nodes])
+
+
+@dataclass
+class Running:
+    nodes: list[Node]
+    bolt: list[str]
+
+
+@contextlib.contextmanager
+def started(options: argparse.Namespace, size: int = 3, shards: int = 9) -> Iterator[Running]:
+    """Runs GraphDB with Bolt. A single node has one shard."""
+    programs = launcher.Programs(options.graphdb, options.cli)
+    with tempfile.TemporaryDirectory(dir=options.work) as folder:
+        with launcher.Cluster(Path(folder), programs, size, shards) as cluster:
+            nodes = [Node(options, cluster, index) for index in range(size)]
+            bolt = {node.server: free_address() for node in nodes}
+            cluster.more = lambda server: {"bolt": {"listen_addr": bolt[server]}}
+            cluster.start()
+            if size > 1:
+                cluster.settle()
+            wait_for_cluster(nodes)
+            yield Running(nodes, list(bolt.values()))
+
+
+def drive(options: argparse.Namespace, runner: str, part: str, clusters: list[Running],
+          **more: Any) -> Any:
+    """Runs a part of RUNNER_runner.mjs, and returns the JSON that it prints."""
+    described = [{"addresses": one.bolt, "pids": [node.server.pid() for node in one.nodes]}
+                 for one in clusters]
+    return json.loads(run("node", Path(__file__).resolve().with_name(f"{runner}_runner.mjs"), part,
+                          json.dumps({"clusters": described, **more}),
+                          cwd=npm_folder(options, "bolt", "neo4j-driver", "pg")).output)

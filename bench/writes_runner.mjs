@@ -1,4 +1,4 @@
-// The client of bench/compare_writes. Its packages are installed in the current folder.
+// The client of bench/compare_writes. bench/compare_orders also uses the part `large`.
 //
 //   node writes_runner.mjs PART OPTIONS_AS_JSON
 //
@@ -6,81 +6,11 @@
 // is printed as JSON. Every part checks that the stored data equals what was acknowledged.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { readFileSync, readdirSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster, median, neo4j, times } from './bolt_cluster.mjs';
 
-const neo4j = createRequire(`${process.cwd()}/`)('neo4j-driver');
 const [part, json] = process.argv.slice(2);
 const options = JSON.parse(json);
-
-const median = values => [...values].sort((a, b) => a - b)[values.length >> 1];
-const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
-
-class Cluster {
-  constructor({ addresses, pids }) {
-    this.pids = pids;
-    this.drivers = addresses.map(address =>
-      neo4j.driver(`bolt://${address}`, undefined, { disableLosslessIntegers: true }));
-  }
-
-  session(node) { return this.drivers[node % this.drivers.length].session(); }
-
-  async run(text, parameters = {}, node = 0, config = {}) {
-    const session = this.session(node);
-    try {
-      return (await session.run(text, parameters, config)).records;
-    } finally {
-      await session.close();
-    }
-  }
-
-  async value(text, parameters) { return (await this.run(text, parameters))[0].get(0); }
-
-  // One explicit transaction without a retry. Returns false after a conflict.
-  async attempt(text, parameters, node) {
-    const session = this.session(node);
-    try {
-      const transaction = session.beginTransaction();
-      await transaction.run(text, parameters);
-      await transaction.commit();
-      return true;
-    } catch (error) {
-      if (!error.code?.startsWith('Neo.TransientError')) throw error;
-      return false;
-    } finally {
-      await session.close();
-    }
-  }
-
-  async constrain(label, property) {
-    await this.run(`CREATE CONSTRAINT FOR (n:${label}) REQUIRE n.${property} IS UNIQUE`);
-    const populating = record => record.has('keyState') && record.get('keyState') === 'POPULATING';
-    while ((await this.run('SHOW CONSTRAINTS YIELD *')).some(populating)) await sleep(50);
-  }
-
-  cpuMs() {
-    let nanoseconds = 0;
-    for (const pid of this.pids) {
-      for (const thread of readdirSync(`/proc/${pid}/task`)) {
-        try {
-          nanoseconds += parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'));
-        } catch (error) {
-          if (error.code !== 'ENOENT') throw error;
-        }
-      }
-    }
-    return nanoseconds / 1e6;
-  }
-
-  async measure(work) {
-    const [cpu, begin] = [this.cpuMs(), performance.now()];
-    await work();
-    return { cpu: this.cpuMs() - cpu, ms: performance.now() - begin };
-  }
-
-  close() { return Promise.all(this.drivers.map(driver => driver.close())); }
-}
 
 // CPU milliseconds and rate of each operation on each cluster. One client uses the nodes in turn.
 async function cost(clusters) {
@@ -165,22 +95,29 @@ async function hub([cluster]) {
   return results;
 }
 
-// The time of one statement that updates all nodes, alone and beside small writes to them.
+// The time of one statement that updates all nodes, alone and beside small writes to them. The
+// time is null if the statement is `managed` and the driver has given up.
 async function large([cluster]) {
   await cluster.run('CREATE INDEX FOR (n:Item) ON (n.id)');
   await cluster.run('UNWIND range(1, toInteger($nodes)) AS id CREATE (:Item {id: id, hits: 0})',
                     { nodes: options.nodes });
   let flag = 0;
   const updateAll = async () => {
-    await sleep(1000);
-    const { ms } = await cluster.measure(() =>
-      cluster.run('MATCH (n:Item) SET n.flag = $flag', { flag: ++flag }, 2, { timeout: 60_000 }));
+    await sleep(options.pauseMs);
+    const statement = ['MATCH (n:Item) SET n.flag = $flag', { flag: ++flag }];
+    const config = { timeout: 60_000 };
+    let committed = true;
+    const { ms } = await cluster.measure(async () => {
+      if (options.managed) ({ committed } = await cluster.managed([statement], 2, config));
+      else await cluster.run(...statement, 2, config);
+    });
+    if (!committed) return null;
     assert.equal(await cluster.value('MATCH (n:Item {flag: $flag}) RETURN count(n)', { flag }),
                  options.nodes);
     return ms;
   };
   const [alone, beside, small] = [[], [], []];
-  for (let round = 0; round < options.rounds; ++round) {
+  for (let round = 0; round < options.rounds && !beside.includes(null); ++round) {
     alone.push(await updateAll());
     let running = true;
     const writers = times(2, async node => {
@@ -196,8 +133,9 @@ async function large([cluster]) {
     await Promise.all(writers);
   }
   assert.equal(await cluster.value('MATCH (n:Item) RETURN sum(n.hits)'), small.length);
-  return { alone: median(alone), beside: median(beside), slowest: Math.max(...beside),
-           smallSlowest: Math.max(...small) };
+  assert(!alone.includes(null), 'the update has failed although it ran alone');
+  return { alone: median(alone), beside: beside.includes(null) ? null : median(beside),
+           slowest: Math.max(...beside), smallSlowest: Math.max(...small) };
 }
 
 // Clients on all gateways increment one counter.
