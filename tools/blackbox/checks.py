@@ -6,6 +6,7 @@ from typing import Any, Iterator
 
 from history import COMMITTED, FAILED, UNKNOWN, Attempt
 from prod.testing.launcher import nodes
+from shopping import check_shop
 from workload import ACCOUNTS, FINAL_READ, OPENING_BALANCE
 
 _ANOMALIES_SHOWN_MAX = 10
@@ -101,7 +102,8 @@ def check_history(attempts: list[Attempt], simulator: Path, folder: Path) -> Non
     if final.kind != FINAL_READ.kind or final.outcome != COMMITTED:
         raise nodes.Failure(f"the final read has failed; the last attempt is {final}")
     anomalies = [*check_lists(attempts, final, simulator, folder / "lists.edn"),
-                 *check_bank(attempts, final), *check_merges(attempts, final)]
+                 *check_bank(attempts, final), *check_merges(attempts, final),
+                 *check_shop(attempts, final)]
     if anomalies:
         raise nodes.Failure("\n".join([f"anomalies: {len(anomalies)}",
                                        *anomalies[:_ANOMALIES_SHOWN_MAX]]))

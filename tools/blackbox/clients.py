@@ -20,9 +20,9 @@ import threading
 from pathlib import Path
 from typing import Any, Callable
 
-from history import COMMITTED, FAILED, UNKNOWN, Attempt, History
+from history import COMMITTED, FAILED, UNKNOWN, Attempt, History, Script
 from prod.testing.launcher.nodes import Failure, eventually
-from workload import Script, Transaction, Workload
+from workload import Transaction, Workload
 
 _HERE = Path(__file__).resolve().parent
 
@@ -148,10 +148,11 @@ class Clients:
     A client keeps to one route, so that a process that hangs does not stop all clients.
     """
 
-    def __init__(self, drivers: list[Driver], history: History, folder: Path, seed: int) -> None:
+    def __init__(self, drivers: list[Driver], history: History, folder: Path, seed: int,
+                 aged: bool = False) -> None:
         """Starts a client for each entry of `drivers`."""
         self._history = history
-        self._workload = Workload(seed)
+        self._workload = Workload(seed, aged)
         self._clients = [Client(driver, history, folder / "clients.log") for driver in drivers]
         self._routes: list[Route] = []
         self._calls_ended = [0] * len(drivers)

@@ -16,7 +16,8 @@ from relay import Cutter, Link, Relay
 
 
 class Deployment:
-    def __init__(self, folder: Path, programs: Programs, proxy: Path, cutter: Cutter) -> None:
+    def __init__(self, folder: Path, programs: Programs, proxy: Path, cutter: Cutter,
+                 settings: Sections) -> None:
         self.old = Cluster(folder / "source", programs, size=1)
         self.new = Cluster(folder / "cluster", programs, size=3)
         self.source = self.old.nodes[0]
@@ -24,7 +25,7 @@ class Deployment:
         self.processes = [self.source, *self.new.nodes, self.proxy]
         self._relays = {each: Relay(functools.partial(Link, cutter=cutter))
                         for each in self.processes}
-        self.old.more = self.new.more = self._bolt_section
+        self.old.more = self.new.more = lambda node: {**settings, **self._bolt_section(node)}
 
     def __enter__(self) -> "Deployment":
         return self

@@ -21,11 +21,12 @@ from clients import AUTO_COMMIT, EXPLICIT, MANAGED, Clients, Driver, Route  # no
 from history import UNKNOWN, History  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Failure, Programs  # noqa: E402
 from relay import COMMIT, Cutter, Link, Relay  # noqa: E402
+from shopping import check_shop  # noqa: E402
 
 SERVER, CLI, SIMULATOR = (Path(word).resolve() for word in sys.argv[1:4])
 SEED = 1
 CLIENTS = 3
-ATTEMPTS = 150
+ATTEMPTS = 240
 DELAY_SECONDS = 0.1
 
 
@@ -101,7 +102,7 @@ class DetectionTest(unittest.TestCase):
         self.history = History()
 
     def run_through(self, link, modes=(AUTO_COMMIT, EXPLICIT), seamless=False):
-        """Returns the anomalies of the lists, of the bank and of MERGE."""
+        """Returns the anomalies of the lists, of the bank, of MERGE and of the shop."""
         relay = Relay(functools.partial(link, cutter=Cutter(self.history, SEED)))
         self.addCleanup(relay.close)
         with (Cluster(self.folder, Programs(SERVER, CLI), size=1) as node,
@@ -116,27 +117,30 @@ class DetectionTest(unittest.TestCase):
         attempts, final = self.history.attempts, self.history.attempts[-1]
         return ["\n".join(anomalies) for anomalies in (
             check_lists(attempts, final, SIMULATOR, self.folder / "lists.edn"),
-            check_bank(attempts, final), check_merges(attempts, final))]
+            check_bank(attempts, final), check_merges(attempts, final),
+            check_shop(attempts, final))]
 
     def test_an_acknowledged_commit_that_never_happens_is_noticed(self):
-        lists, bank, merges = self.run_through(NeverCommits, modes=(EXPLICIT,))
+        lists, bank, merges, shop = self.run_through(NeverCommits, modes=(EXPLICIT,))
         self.assertIn("linearizable=false", lists)
         self.assertIn("an acknowledged transfer is lost", bank)
         self.assertIn("MERGE returned a user whose creator is None", merges)
+        self.assertIn("an acknowledged order is lost", shop)
 
     def test_a_commit_after_its_acknowledgement_is_noticed(self):
-        lists, _, _ = self.run_through(CommitsLate)
+        lists, *_ = self.run_through(CommitsLate)
         self.assertIn("linearizable=false", lists)
 
     def test_a_failure_that_had_an_effect_is_noticed(self):
-        lists, bank, merges = self.run_through(DeniesCommits, modes=(EXPLICIT,))
+        lists, bank, merges, shop = self.run_through(DeniesCommits, modes=(EXPLICIT,))
         self.assertIn("list-append.G1a", lists)
         self.assertIn("a refused transfer was applied", bank)
         self.assertIn("has a creator that cannot have created it", merges)
+        self.assertIn("a refused order was applied", shop)
 
     def test_lost_answers_are_no_anomaly(self):
         anomalies = self.run_through(LosesSomeAnswers, modes=(AUTO_COMMIT, EXPLICIT, MANAGED))
-        self.assertEqual(anomalies, ["", "", ""])
+        self.assertEqual(anomalies, ["", "", "", ""])
         unknown = {each.labels["mode"] for each in self.history.attempts if each.outcome == UNKNOWN}
         self.assertLessEqual({EXPLICIT, MANAGED}, unknown)
 

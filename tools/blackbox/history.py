@@ -6,10 +6,13 @@ import json
 import threading
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, Generator
 
 # The outcomes have Jepsen's names, which the checker reads.
 COMMITTED, FAILED, UNKNOWN = "ok", "fail", "info"
+
+Rows = list[list[Any]]
+Script = Generator[tuple[str, dict[str, Any]], Rows, None]  # see workload.py
 
 
 @dataclasses.dataclass

@@ -17,6 +17,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+import aging  # noqa: E402
+import shopping  # noqa: E402
 import workload  # noqa: E402
 from checks import check_history  # noqa: E402
 from clients import MODES, Clients, Driver  # noqa: E402
@@ -31,9 +33,11 @@ _COMMITS_PER_SECOND_MIN = 2  # even an overloaded machine reaches this
 _EXIT_INTERRUPTED = 130
 
 
-def check_coverage(history: History, drivers: list[Driver], seconds: int) -> None:
+def check_coverage(history: History, drivers: list[Driver], seconds: int,
+                   aged: bool = False) -> None:
     """A round in which little has happened proves nothing."""
-    required = (*EVENTS, *CUTS, *workload.KINDS, *MODES, *(driver.name for driver in drivers))
+    required = (*EVENTS, *CUTS, *workload.KINDS, *MODES, *(driver.name for driver in drivers),
+                *((aging.CHURN, aging.SCRUB) if aged else ()))
     if missing := [name for name in required if not history.counts[name]]:
         raise Failure(f"never happened or never committed: {', '.join(missing)}")
     if history.counts[COMMITTED] < _COMMITS_PER_SECOND_MIN * seconds:
@@ -48,17 +52,28 @@ def run_round(options: argparse.Namespace, folder: Path, history: History) -> No
     seats = chance.sample([drivers[i % len(drivers)] for i in range(_CLIENTS)], _CLIENTS)
     cutter = Cutter(history, options.seed)
     programs = Programs(options.graphdb, options.cli)
-    with (Deployment(folder, programs, options.proxy, cutter) as deployment,
-          Clients(seats, history, folder, options.seed) as clients):
+    settings = aging.SETTINGS if options.aged else {}
+    with (Deployment(folder, programs, options.proxy, cutter, settings) as deployment,
+          Clients(seats, history, folder, options.seed, options.aged) as clients):
         deployment.start()
         for statement in workload.SETUP:
             deployment.old.cli("exec", statement)
-        route = Schedule(deployment, clients, cutter, history, chance).run(options.seconds)
+        schedule = Schedule(deployment, clients, cutter, history, chance)
+        scrubs = aging.Scrubs(deployment.new, history)
+        if options.aged:
+            aging.fill(deployment.old)
+            # The migration copies only the live data, so the cluster is worn again.
+            schedule.after_migration = lambda: aging.wear(deployment.new)
+            schedule.before_step = scrubs.observe
+        route = schedule.run(options.seconds)
         clients.finish(route, workload.FINAL_READ)
         check_history(history.attempts, options.simulator, folder)
+        if options.aged:
+            aging.check_ring(deployment.new)
+            scrubs.conclude(deployment.old)
         deployment.new.digest()
         deployment.check()
-    check_coverage(history, drivers, options.seconds)
+    check_coverage(history, drivers, options.seconds, options.aged)
 
 
 def keep_evidence(folder: Path, history: History, destination: Path) -> None:
@@ -75,6 +90,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.add_argument(program, type=Path)
     parser.add_argument("--seconds", type=int, default=20)
     parser.add_argument("--seed", type=int, default=os.environ.get("GRAPHDB_SEED", "1"))
+    parser.add_argument("--aged", action="store_true",
+                        help="use churned data, small caches and frequent scrubs")
     parser.add_argument("--python", type=Path, help="an interpreter that has the package neo4j")
     parser.add_argument("--out", type=Path, help="receives the history and logs of a failure",
                         default=os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR", "out/blackbox"))
@@ -98,13 +115,14 @@ def main() -> int:
             kept = options.out / f"seed-{options.seed}"
             keep_evidence(Path(folder), history, kept)
             print(f"FAILED: {failure}".replace(folder, str(kept)), f"history and logs: {kept}",
-                  f"repeat: tools/dev campaign blackbox {options.seconds} --seed {options.seed}",
-                  sep="\n")
+                  f"repeat: tools/dev campaign blackbox {options.seconds} --seed {options.seed}"
+                  + " --aged" * options.aged, sep="\n")
             return 1
     counts = history.counts
     print(f"clean after {history.now():.0f} s: {counts[COMMITTED]} committed, {counts[FAILED]} "
           f"failed, {counts[UNKNOWN]} unknown;",
-          ", ".join(f"{name}: {counts[name]}" for name in (*EVENTS, *CUTS)))
+          ", ".join(f"{name}: {counts[name]}" for name in
+                    (*EVENTS, *CUTS, *shopping.KINDS, aging.CHURN, aging.SCRUB) if counts[name]))
     return 0
 
 

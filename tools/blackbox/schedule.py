@@ -12,7 +12,7 @@ import dataclasses
 import itertools
 import random
 import time
-from typing import Iterator
+from typing import Callable, Iterator
 
 from clients import AUTO_COMMIT, EXPLICIT, Clients, Route
 from deployment import Deployment
@@ -38,6 +38,8 @@ class Schedule:
     cutter: Cutter
     history: History
     chance: random.Random
+    before_step: Callable[[], None] = lambda: None
+    after_migration: Callable[[], None] = lambda: None  # its time does not count
 
     def run(self, seconds: float) -> Route:
         """Returns a route to the cluster, which is healthy again."""
@@ -45,7 +47,9 @@ class Schedule:
         self._migrate_calmly(began + 0.2 * seconds)
         self.cutter.enabled = True
         self._migrate_under_faults(began + 0.45 * seconds)
-        routes = self._disturb_cluster(began + seconds)
+        migrated = self.history.now()
+        self.after_migration()
+        routes = self._disturb_cluster(began + seconds + self.history.now() - migrated)
         self.clients.wait_until("each kind of cut has happened",
                                 lambda: all(self.history.counts[kind] for kind in CUTS))
         self.cutter.enabled = False
@@ -74,6 +78,7 @@ class Schedule:
             self.deployment.check()
             if step >= at_least and self.history.now() >= until:
                 return
+            self.before_step()
             yield step
 
     def _migrate(self, *words: object) -> str:

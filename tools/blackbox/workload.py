@@ -9,30 +9,37 @@ import dataclasses
 import functools
 import random
 import threading
-from typing import Any, Callable, Generator
+from typing import Any, Callable
 
-from history import Attempt
+import aging
+import shopping
+from history import Attempt, Rows, Script
 from prod.testing.launcher.nodes import Failure
-
-Rows = list[list[Any]]
-Script = Generator[tuple[str, dict[str, Any]], Rows, None]
+from prod.testing.shop import model
 
 ACCOUNTS = 10
 OPENING_BALANCE = 100
-KINDS = ("list", "transfer", "audit", "merge")
+KINDS = ("list", "transfer", "audit", "merge", *shopping.KINDS)
 SETUP = (
     "CREATE CONSTRAINT FOR (l:List) REQUIRE l.key IS UNIQUE",
     "CREATE CONSTRAINT FOR (u:User) REQUIRE u.name IS UNIQUE",
     f"UNWIND range(0, {ACCOUNTS - 1}) AS id "
     f"CREATE (:Account {{id: id, balance: {OPENING_BALANCE}}})",
+    *shopping.SETUP,
 )
 
+_WEIGHTS = {"list": 8, "transfer": 2, "audit": 1, "merge": 2, shopping.ORDER: 4,
+            shopping.PAYMENT: 3, shopping.STOCKTAKING: 1}
+_CHURN_WEIGHT = 4
+_MAY_ONLY_READ = ("list", "audit", shopping.STOCKTAKING)
+_SEVERAL_STATEMENTS = (shopping.ORDER, shopping.PAYMENT)
 _STEPS_MAX = 4  # of a list transaction
 # The window of lists in use moves on, so lists stay short however long the round is.
 _LISTS_IN_USE = 8
 _APPENDS_PER_LIST = 12
 _MERGES_PER_NAME = 4
 _AMOUNT_MAX = 60
+_ORDERS_TO_PAY = 4  # the latest ones, so that payments compete with each other and with the order
 
 
 @dataclasses.dataclass(frozen=True)
@@ -119,6 +126,7 @@ def _read_everything(attempt: Attempt) -> Script:
     attempt.facts["users"] = yield "MATCH (u:User) RETURN u.name, u.creator", {}
     attempt.facts["payments"] = yield (
         "MATCH (a)-[p:PAID]->(b) RETURN p.attempt, a.id, b.id, p.amount", {})
+    yield from shopping.read_tables(attempt)
 
 
 FINAL_READ = Transaction("final", False, _read_everything)
@@ -127,16 +135,25 @@ FINAL_READ = Transaction("final", False, _read_everything)
 class Workload:
     """Chooses transactions for all clients. Thread-safe."""
 
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, aged: bool = False) -> None:
+        self._weights = {**_WEIGHTS, aging.CHURN: _CHURN_WEIGHT if aged else 0}
         self._random = random.Random(seed)
         self._appends = 0
         self._merges = 0
+        self._orders = 0
         self._lock = threading.Lock()
 
     def choose(self, at_once: bool, may_write: bool) -> Transaction:
         """With `at_once`, the transaction is a single statement."""
         with self._lock:
-            kind, = self._random.choices(KINDS, (6, 2, 1, 2) if may_write else (3, 0, 1, 0))
+            kinds = [kind for kind in self._weights if (may_write or kind in _MAY_ONLY_READ)
+                     and not (at_once and kind in _SEVERAL_STATEMENTS)]
+            kind, = self._random.choices(kinds, [self._weights[kind] for kind in kinds])
+            if kind in shopping.KINDS:
+                return self._visit_shop(kind, at_once)
+            if kind == aging.CHURN:
+                node = self._random.randrange(aging.NODES)
+                return Transaction(kind, True, functools.partial(aging.churn, node))
             if kind == "list":
                 plan = self._plan_lists(may_write)
                 return Transaction(kind, any(action == "append" for action, _ in plan),
@@ -151,6 +168,18 @@ class Workload:
             self._merges += 1
             name = self._merges // _MERGES_PER_NAME
             return Transaction(kind, True, functools.partial(_merge, name))
+
+    def _visit_shop(self, kind: str, at_once: bool) -> Transaction:
+        if kind == shopping.ORDER:
+            self._orders += 1
+            basket = model.draw_basket(self._random)
+            return Transaction(kind, True,
+                               functools.partial(shopping.place, str(self._orders), basket))
+        if kind == shopping.PAYMENT:
+            order = self._orders - self._random.randrange(_ORDERS_TO_PAY)
+            return Transaction(kind, True, functools.partial(shopping.pay, str(order)))
+        product = self._random.randrange(model.POPULAR + model.SCARCE)
+        return Transaction(kind, False, functools.partial(shopping.take_stock, product, at_once))
 
     def _plan_lists(self, may_write: bool) -> list[tuple[str, int]]:
         first = self._appends // _APPENDS_PER_LIST
