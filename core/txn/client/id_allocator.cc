@@ -19,16 +19,23 @@ uint32_t IdAllocator::NextBlockSize() {
   return block_size_ * growth_;
 }
 
-AsyncOr<uint64_t> IdAllocator::Next() {
-  while (block_.count == 0 || block_.first <= client_.IdFloor()) {  // a new block is above it
-    const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(NextBlockSize());
-    if (!block.ok()) co_return absl::UnavailableError(block.status().message());
-    // Two may have asked at once: the later block wins, and the rest of the other is lost.
-    block_ = *block;
-    quick_until_ = client_.Now() + kQuickId * int64_t{block->count};
-  }
+Task<absl::Status> IdAllocator::TakeBlock(uint32_t count) {
+  const absl::StatusOr<IdBlock> block = co_await client_.AllocateIds(count);
+  if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+  // Two may have asked at once: the later block wins, and the rest of the other is lost.
+  block_ = *block;
+  quick_until_ = client_.Now() + kQuickId * int64_t{block->count};
+  co_return absl::OkStatus();
+}
+
+uint64_t IdAllocator::TakeId() {
   --block_.count;
-  co_return block_.first++;
+  return block_.first++;
+}
+
+AsyncOr<uint64_t> IdAllocator::Next() {
+  while (!HasBlock()) GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeBlock(NextBlockSize()));
+  co_return TakeId();
 }
 
 AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
@@ -38,11 +45,21 @@ AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
     if (id > client_.IdFloor()) co_return id;
   }
   for (;;) {  // ids spread evenly, so it takes about as many rounds as there are shards
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await Next());
+    while (!HasBlock()) {
+      const auto shards = static_cast<uint32_t>(client_.map().shards().size());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await TakeBlock(std::max(NextBlockSize(), shards)));
+    }
+    const uint64_t id = TakeId();
     const ShardId owner = client_.map().ShardOf(storage::SlotOfRaw(id));
     if (owner == shard) co_return id;
-    if (kept_[owner].size() < kKeptPerShardMax()) kept_[owner].push_back(id);
+    std::deque<uint64_t>& kept = kept_[owner];
+    if (kept.size() < kKeptPerShardMax()) kept.push_back(id);
   }
+}
+
+AsyncOr<uint64_t> IdAllocator::NextBeside(ElementId node) {
+  const shard::ShardMap& map = client_.map();
+  return map.shards().size() <= 1 ? Next() : NextOn(map.ShardOf(storage::SlotOf(node)));
 }
 
 void IdAllocator::DropBlock() {

@@ -1,4 +1,8 @@
-// IdAllocator: fresh numbers for new elements, from blocks that the meta group hands out.
+// IdAllocator: ids for new nodes and relationships, from blocks that the meta group hands out.
+//
+// Invariants:
+//   1. Every id is a plain one (core/storage/slots.h), so a double holds it exactly.
+//   2. No id is handed out twice, and none at or below the floor that an import has raised.
 //
 // Deterministic thread only.
 #pragma once
@@ -21,6 +25,8 @@ class IdAllocator {
   AsyncOr<uint64_t> Next();
   // A plain id that lies on `shard`. The ids that it passes over are kept for the other shards.
   AsyncOr<uint64_t> NextOn(ShardId shard);
+  // Likewise on the shard of `node`.
+  AsyncOr<uint64_t> NextBeside(ElementId node);
   // The numbers at hand are not used, because ids that clients chose lie among them.
   void DropBlock();
 
@@ -30,6 +36,10 @@ class IdAllocator {
   static constexpr Duration kQuickId = Duration::Microseconds(100);
 
   uint32_t NextBlockSize();
+  bool HasBlock() const { return block_.count > 0 && block_.first > client_.IdFloor(); }
+  Task<absl::Status> TakeBlock(uint32_t count);
+  // Requires HasBlock().
+  uint64_t TakeId();
 
   ShardClient& client_;
   const uint32_t block_size_;

@@ -1,8 +1,11 @@
 #include "core/txn/client/id_allocator.h"
 
 #include <cstdint>
+#include <set>
+#include <utility>
 #include <vector>
 
+#include "core/storage/slots.h"
 #include "gtest/gtest.h"
 
 namespace graphdb::txn {
@@ -21,14 +24,22 @@ class IdSource final : public ShardClient {
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override { co_return Timestamp(1); }
   Task<bool> Sleep(Duration) override { co_return true; }
   Instant Now() const override { return now; }
-  const shard::ShardMap& map() const override { return map_; }
+  const shard::ShardMap& map() const override { return shards; }
+  uint64_t IdFloor() const override { return floor_; }
 
+  // As an import does.
+  void RaiseFloor(uint64_t floor) {
+    floor_ = floor;
+    next_ = floor + 1;
+  }
+
+  shard::ShardMap shards;
   Instant now;
   std::vector<uint32_t> sizes;
 
  private:
   uint64_t next_ = 1;
-  shard::ShardMap map_;
+  uint64_t floor_ = 0;
 };
 
 TEST(IdAllocatorTest, BlocksGrowOnlyWhileTheyAreUsedQuickly) {
@@ -44,6 +55,41 @@ TEST(IdAllocatorTest, BlocksGrowOnlyWhileTheyAreUsedQuickly) {
   source.now = source.now + Duration::Seconds(1);
   take_until(9);
   EXPECT_EQ(source.sizes, (std::vector<uint32_t>{10, 20, 40, 80, 160, 320, 640, 640, 10}));
+}
+
+uint64_t IdFrom(AsyncOr<uint64_t> draw) {
+  uint64_t drawn = 0;
+  Spawn(std::move(draw), [&drawn](const absl::StatusOr<uint64_t>& id) { drawn = id.value_or(0); });
+  return drawn;
+}
+
+TEST(IdAllocatorTest, AnIdBesideANodeIsPlainFreshAndOnItsShard) {
+  for (const uint32_t shards : {1u, 2u, 9u, 1024u}) {
+    IdSource source;
+    source.shards = shard::ShardMap::Equal(shards);
+    IdAllocator ids(source, 3);
+    std::set<uint64_t> seen;
+    for (uint64_t i = 0; i < 400; ++i) {
+      const ElementId node(i % 2 == 0 ? 7 : ~i);  // a hub, and nodes with large ids
+      const uint64_t id = IdFrom(ids.NextBeside(node));
+      EXPECT_TRUE(storage::IsPlainId(id)) << id;
+      EXPECT_EQ(source.shards.ShardOf(storage::SlotOfRaw(id)),
+                source.shards.ShardOf(storage::SlotOf(node)));
+      EXPECT_TRUE(seen.insert(id).second) << id;
+      EXPECT_TRUE(seen.insert(IdFrom(ids.Next())).second);
+    }
+  }
+}
+
+TEST(IdAllocatorTest, KeptIdsAreDroppedWhenAnImportRaisesTheFloor) {
+  IdSource source;
+  source.shards = shard::ShardMap::Equal(4);
+  IdAllocator ids(source, 1000);
+  for (int i = 0; i < 50; ++i) EXPECT_LE(IdFrom(ids.NextBeside(ElementId(1))), 1000u);
+  source.RaiseFloor(5000);
+  for (uint64_t node = 1; node <= 50; ++node) {
+    EXPECT_GT(IdFrom(ids.NextBeside(ElementId(node))), 5000u);
+  }
 }
 
 }  // namespace
