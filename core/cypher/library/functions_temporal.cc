@@ -26,12 +26,17 @@ bool IsInstant(const Datum& value) {
   return value.is_temporal() && !value.temporal().is_duration();
 }
 
-// The optional argument is a zone, alone or as {timezone: zone}.
-template <Kind kKind>
+int64_t StatementUnixMs(const EvalContext& context) { return context.unix_ms; }
+int64_t TransactionUnixMs(const EvalContext& context) { return context.transaction_unix_ms; }
+
+// The optional argument is a zone, alone or as {timezone: zone}. As in Neo4j, the default clock is
+// that of the statement.
+template <Kind kKind, int64_t (*kReadClock)(const EvalContext&) = StatementUnixMs>
 Result Clock(EvalContext& context, const Datum* args, size_t count) {
-  if (count == 0) return TemporalResult(Now(kKind, context.unix_ms, {}));
+  const int64_t unix_ms = kReadClock(context);
+  if (count == 0) return TemporalResult(Now(kKind, unix_ms, {}));
   const DatumMap fields = args[0].is_map() ? args[0].map() : DatumMap{{"timezone", args[0]}};
-  return TemporalResult(BuildTemporal(kKind, fields, context.unix_ms));
+  return TemporalResult(BuildTemporal(kKind, fields, unix_ms));
 }
 
 template <Kind kKind>
@@ -92,11 +97,12 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "A date, from text, from fields or from another temporal value. By default, the present one.",
      Make<Kind::kDate>, kClockByDefault},
     {"Temporal", "date.transaction([timezone :: STRING | MAP]) :: DATE",
-     "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
+     "The time at which the transaction began.", Clock<Kind::kDate, TransactionUnixMs>,
+     kReadsClock},
     {"Temporal", "date.statement([timezone :: STRING | MAP]) :: DATE",
      "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
-    {"Temporal", "date.realtime([timezone :: STRING | MAP]) :: DATE",
-     "The time at which the statement began.", Clock<Kind::kDate>, kReadsClock},
+    {"Temporal", "date.realtime([timezone :: STRING | MAP]) :: DATE", "The time of this call.",
+     Clock<Kind::kDate, RealUnixMs>, kReadsClock},
     {"Temporal", "date.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: DATE",
      "Truncates a temporal value to a unit.", Truncated<Kind::kDate>, kClockByDefault},
     {"Temporal", "localtime([input :: STRING | MAP | LOCAL TIME]) :: LOCAL TIME",
@@ -104,11 +110,12 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "default, the present one.",
      Make<Kind::kLocalTime>, kClockByDefault},
     {"Temporal", "localtime.transaction([timezone :: STRING | MAP]) :: LOCAL TIME",
-     "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
+     "The time at which the transaction began.", Clock<Kind::kLocalTime, TransactionUnixMs>,
+     kReadsClock},
     {"Temporal", "localtime.statement([timezone :: STRING | MAP]) :: LOCAL TIME",
      "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
     {"Temporal", "localtime.realtime([timezone :: STRING | MAP]) :: LOCAL TIME",
-     "The time at which the statement began.", Clock<Kind::kLocalTime>, kReadsClock},
+     "The time of this call.", Clock<Kind::kLocalTime, RealUnixMs>, kReadsClock},
     {"Temporal",
      "localtime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL TIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kLocalTime>, kClockByDefault},
@@ -117,11 +124,12 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "value. By default, the present one.",
      Make<Kind::kTime>, kClockByDefault},
     {"Temporal", "time.transaction([timezone :: STRING | MAP]) :: ZONED TIME",
-     "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
+     "The time at which the transaction began.", Clock<Kind::kTime, TransactionUnixMs>,
+     kReadsClock},
     {"Temporal", "time.statement([timezone :: STRING | MAP]) :: ZONED TIME",
      "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
     {"Temporal", "time.realtime([timezone :: STRING | MAP]) :: ZONED TIME",
-     "The time at which the statement began.", Clock<Kind::kTime>, kReadsClock},
+     "The time of this call.", Clock<Kind::kTime, RealUnixMs>, kReadsClock},
     {"Temporal", "time.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: ZONED TIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kTime>, kClockByDefault},
     {"Temporal", "localdatetime([input :: STRING | MAP | LOCAL DATETIME]) :: LOCAL DATETIME",
@@ -129,11 +137,12 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "By default, the present one.",
      Make<Kind::kLocalDateTime>, kClockByDefault},
     {"Temporal", "localdatetime.transaction([timezone :: STRING | MAP]) :: LOCAL DATETIME",
-     "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
+     "The time at which the transaction began.", Clock<Kind::kLocalDateTime, TransactionUnixMs>,
+     kReadsClock},
     {"Temporal", "localdatetime.statement([timezone :: STRING | MAP]) :: LOCAL DATETIME",
      "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
     {"Temporal", "localdatetime.realtime([timezone :: STRING | MAP]) :: LOCAL DATETIME",
-     "The time at which the statement began.", Clock<Kind::kLocalDateTime>, kReadsClock},
+     "The time of this call.", Clock<Kind::kLocalDateTime, RealUnixMs>, kReadsClock},
     {"Temporal",
      "localdatetime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL DATETIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kLocalDateTime>, kClockByDefault},
@@ -142,11 +151,12 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "default, the present one.",
      Make<Kind::kDateTime>, kClockByDefault},
     {"Temporal", "datetime.transaction([timezone :: STRING | MAP]) :: ZONED DATETIME",
-     "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
+     "The time at which the transaction began.", Clock<Kind::kDateTime, TransactionUnixMs>,
+     kReadsClock},
     {"Temporal", "datetime.statement([timezone :: STRING | MAP]) :: ZONED DATETIME",
      "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
     {"Temporal", "datetime.realtime([timezone :: STRING | MAP]) :: ZONED DATETIME",
-     "The time at which the statement began.", Clock<Kind::kDateTime>, kReadsClock},
+     "The time of this call.", Clock<Kind::kDateTime, RealUnixMs>, kReadsClock},
     {"Temporal",
      "datetime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: ZONED DATETIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kDateTime>, kClockByDefault},
