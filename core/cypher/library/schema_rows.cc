@@ -42,7 +42,13 @@ std::string OptionsClauseOf(const graph::IndexDefinition& index) {
 }
 
 Datum CreateStatementOf(const graph::IndexDefinition& index) {
-  if (index.properties.empty()) return Datum();
+  if (index.properties.empty()) {
+    // A new database has the index of labels already, and the statement must succeed there too.
+    return Datum::String(absl::StrCat("CREATE LOOKUP INDEX ", QuoteIdentifier(index.name),
+                                      index.relationships
+                                          ? " FOR ()-[r]-() ON EACH type(r)"
+                                          : " IF NOT EXISTS FOR (n) ON EACH labels(n)"));
+  }
   const std::string labels = index.label.empty() ? "" : ":" + QuotedAll(index.labels(), "", "|");
   const std::string subject =
       absl::StrCat(QuoteIdentifier(index.name), index.relationships ? " FOR ()-[r" : " FOR (n",
