@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_format.h"
+#include "absl/time/civil_time.h"
 #include "core/cypher/expression/functions.h"
 #include "core/cypher/library/builtin_functions.h"
 #include "core/cypher/library/builtin_procedures.h"
@@ -16,6 +18,22 @@ constexpr absl::string_view kDatabaseAlias = "graphdb";
 constexpr absl::string_view kSystemDatabase = "system";
 
 Datum Text(absl::string_view text) { return Datum::String(std::string(text)); }
+
+Datum CountDatum(uint64_t count) { return Datum::Integer(static_cast<int64_t>(count)); }
+
+// ISO 8601, in UTC.
+Datum StartTimeText(int64_t unix_ms) {
+  const absl::CivilSecond time = absl::CivilSecond(1970, 1, 1) + unix_ms / 1000;
+  return Datum::String(absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", time.year(),
+                                       time.month(), time.day(), time.hour(), time.minute(),
+                                       time.second(), unix_ms % 1000));
+}
+
+Datum ElapsedDuration(uint64_t ms) {
+  return Datum::OfTemporal({.kind = graph::TemporalKind::kDuration,
+                            .seconds = static_cast<int64_t>(ms / 1000),
+                            .nanos = static_cast<int32_t>(ms % 1000 * 1'000'000)});
+}
 
 DatumMap DatabaseRow(const ServerInfo& server, bool system) {
   const bool read_only = server.read_only && !system;
@@ -106,6 +124,38 @@ std::vector<DatumMap> SettingRows(const ServerInfo& server, const std::vector<st
                     {"isDeprecated", Datum::Boolean(false)}});
   }
   return rows;
+}
+
+// A row stands for one request, so the columns of the query repeat those of the transaction.
+DatumMap TransactionRow(const StatementInfo& statement) {
+  const Datum started = StartTimeText(statement.started_unix_ms);
+  const Datum elapsed = ElapsedDuration(statement.elapsed_ms);
+  return {{"database", Text(kDefaultDatabase)},
+          {"transactionId", Text(statement.id)},
+          {"currentQueryId", Text(statement.id)},
+          {"outerTransactionId", Text("")},
+          {"connectionId", Text("")},
+          {"clientAddress", Text("")},
+          {"username", Text(statement.user)},
+          {"node", Text(statement.node)},
+          {"currentQuery", Text(statement.text)},
+          {"status", Text(statement.status)},
+          {"currentQueryStatus", Text(statement.waiting_for.empty() ? "running" : "waiting")},
+          {"statusDetails", Text("")},
+          {"startTime", started},
+          {"currentQueryStartTime", started},
+          {"elapsedTime", elapsed},
+          {"currentQueryElapsedTime", elapsed},
+          {"estimatedUsedHeapMemory", CountDatum(statement.memory_bytes)},
+          {"currentQueryAllocatedBytes", CountDatum(statement.memory_bytes)},
+          {"conflicts", CountDatum(statement.conflicts)},
+          {"waitingFor", statement.waiting_for.empty() ? Datum() : Text(statement.waiting_for)}};
+}
+
+DatumMap TerminationRow(absl::string_view id, const Termination& termination) {
+  return {{"transactionId", Text(id)},
+          {"message", Text(termination.message)},
+          {"username", Text(termination.user)}};
 }
 
 std::vector<DatumMap> ProcedureRows() {

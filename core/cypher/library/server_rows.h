@@ -1,5 +1,5 @@
-// The rows of SHOW DATABASES, SHOW USERS, SHOW PROCEDURES and SHOW FUNCTIONS. A row maps the names
-// of columns to values; a column that it lacks is null.
+// The rows of TERMINATE, and of the SHOW commands that are not about the schema. A row maps the
+// names of columns to values; a column that it lacks is null.
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -8,6 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/cypher/api/server_info.h"
+#include "core/cypher/api/system_commands.h"
 #include "core/cypher/value/datum.h"
 
 namespace graphdb::cypher {
@@ -22,5 +23,7 @@ std::vector<DatumMap> ProcedureRows();
 std::vector<DatumMap> FunctionRows(bool built_in, bool of_library);
 // All of them if `names` is null.
 std::vector<DatumMap> SettingRows(const ServerInfo& server, const std::vector<std::string>* names);
+DatumMap TransactionRow(const StatementInfo& statement);
+DatumMap TerminationRow(absl::string_view id, const Termination& termination);
 
 }  // namespace graphdb::cypher

@@ -4,8 +4,6 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/time/civil_time.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/index_options.h"
@@ -18,16 +16,6 @@ namespace graphdb::cypher {
 namespace {
 
 using Kind = CommandClause::Kind;
-
-Datum Number(uint64_t value) { return Datum::Integer(static_cast<int64_t>(value)); }
-
-// ISO 8601, in UTC.
-Datum TimeText(int64_t unix_ms) {
-  const absl::CivilSecond time = absl::CivilSecond(1970, 1, 1) + unix_ms / 1000;
-  return Datum::String(absl::StrFormat("%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", time.year(),
-                                       time.month(), time.day(), time.hour(), time.minute(),
-                                       time.second(), unix_ms % 1000));
-}
 
 class Command : public Operator {
  public:
@@ -109,17 +97,13 @@ class Command : public Operator {
     co_return absl::OkStatus();
   }
 
-  absl::Status LookupExists() const {
-    if (command_.conditional) return absl::OkStatus();
-    if (command_.index.relationships) {
-      return NotSupported(kNoOffset, "lookup indexes on relationships");
-    }
-    return SchemaError("IndexExists", "index `labels` already covers the labels of all nodes");
-  }
-
   absl::StatusOr<graph::IndexDefinition> Definition() {
     graph::IndexDefinition index = command_.index;
     if (!names_.empty()) index.name = names_[0];
+    if (command_.lookup) {
+      return graph::IndexDefinition{
+          .name = index.name, .label = "", .properties = {}, .relationships = index.relationships};
+    }
     Datum options;
     if (command_.options != nullptr) {
       DatumList scratch(rows_.width());
@@ -132,7 +116,6 @@ class Command : public Operator {
   }
 
   Task<absl::Status> Create() {
-    if (command_.lookup) co_return LookupExists();
     GRAPHDB_CO_ASSIGN_OR_RETURN(graph::IndexDefinition index, Definition());
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added, co_await context_.options().schema->Create(
                                                       std::move(index), command_.conditional));
@@ -178,32 +161,21 @@ class Command : public Operator {
   Task<absl::Status> ShowTransactions() {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<StatementInfo> statements,
                                 co_await context_.options().transactions->List());
-    for (const StatementInfo& statement : statements) AddStatement(statement);
-    co_return absl::OkStatus();
-  }
-
-  void AddStatement(const StatementInfo& info) {
-    const bool named = std::find(names_.begin(), names_.end(), info.id) != names_.end();
-    if (!named && !command_.arguments.empty()) return;
-    Add({Datum::String(info.id), Datum::String(info.node), Datum::String(info.text),
-         Datum::String(info.status), TimeText(info.started_unix_ms), Number(info.elapsed_ms),
-         Number(info.memory_bytes), Number(info.conflicts),
-         info.waiting_for.empty() ? Datum() : Datum::String(info.waiting_for)});
-  }
-
-  Task<absl::Status> Terminate() {
-    for (const std::string& id : names_) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(std::string message,
-                                  co_await context_.options().transactions->Terminate(id));
-      Add({Datum::String(id), Datum::String(std::move(message))});
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
+    for (const StatementInfo& statement : statements) {
+      const bool named = std::find(names_.begin(), names_.end(), statement.id) != names_.end();
+      if (named || command_.arguments.empty()) AddNamed(TransactionRow(statement));
     }
     co_return absl::OkStatus();
   }
 
-  void Add(DatumList values) {
-    Datum* row = rows_.Add();
-    for (size_t i = 0; i < values.size(); ++i) row[command_.slots[i]] = std::move(values[i]);
+  Task<absl::Status> Terminate() {
+    for (const std::string& id : names_) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const Termination termination,
+                                  co_await context_.options().transactions->Terminate(id));
+      AddNamed(TerminationRow(id, termination));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
+    }
+    co_return absl::OkStatus();
   }
 
   const CommandClause& command_;

@@ -1,5 +1,7 @@
 // SHOW and TERMINATE. Each becomes a CommandClause followed by the projections that YIELD and
 // RETURN stand for.
+#include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,20 +24,27 @@ constexpr absl::string_view kUnsupportedListings =
     "ALIAS ALIASES POPULATED PRIVILEGE PRIVILEGES ROLE ROLES SERVER SERVERS "
     "SUPPORTED USER";
 
-// Only YIELD shows a column that is marked with '+'. operators/command.cc fills the columns of
-// transactions in this order.
+// Only YIELD shows a column that is marked with '+'. Programs may read columns by position, so new
+// ones come last, whatever their place in Neo4j.
 absl::string_view ColumnListOf(Kind kind) {
   switch (kind) {
     case Kind::kShowIndexes:
       return "id name state populationPercent type entityType labelsOrTypes properties "
-             "owningConstraint +createStatement +indexProvider +lastRead +readCount +trackedSince "
+             "owningConstraint +createStatement indexProvider lastRead readCount +trackedSince "
              "+options +failureMessage";
     case Kind::kShowConstraints:
       return "id name type entityType labelsOrTypes properties ownedIndex +createStatement "
-             "+keyState +propertyType +options";
+             "+keyState propertyType +options";
     case Kind::kShowTransactions:
       return "transactionId node currentQuery status startTime elapsedTime estimatedUsedHeapMemory "
-             "+conflicts +waitingFor";
+             "+conflicts +waitingFor database currentQueryId connectionId clientAddress username "
+             "+outerTransactionId +metaData +parameters +planner +runtime +indexes "
+             "+currentQueryStartTime +protocol +requestUri +currentQueryStatus +statusDetails "
+             "+resourceInformation +activeLockCount +currentQueryActiveLockCount +cpuTime "
+             "+waitTime +idleTime +currentQueryElapsedTime +currentQueryCpuTime "
+             "+currentQueryWaitTime +currentQueryIdleTime +currentQueryAllocatedBytes "
+             "+allocatedDirectBytes +pageHits +pageFaults +currentQueryPageHits "
+             "+currentQueryPageFaults +initializationStackTrace";
     case Kind::kShowDatabases:
     case Kind::kShowDefaultDatabase:
       return "name type aliases access +databaseID +serverID address role writer requestedStatus "
@@ -58,7 +67,7 @@ absl::string_view ColumnListOf(Kind kind) {
       return "name value isDynamic defaultValue description +startupValue +isExplicitlySet "
              "+validValues +isDeprecated";
     default:
-      return "transactionId message";
+      return "transactionId message username";
   }
 }
 
@@ -83,6 +92,45 @@ std::vector<ReturnItem> ItemsOf(const std::vector<std::string>& names, uint32_t 
     item.has_alias = true;
   }
   return items;
+}
+
+// The names under which a condition after `yielded` sees elapsedTime.
+std::vector<std::string> ElapsedTimeNames(const ProjectionClause& yielded) {
+  std::vector<std::string> names = {"elapsedTime"};
+  for (const ReturnItem& item : yielded.items) {
+    if (item.expr->name == "elapsedTime") {
+      names.push_back(item.alias);
+    } else {
+      std::erase(names, item.alias);
+    }
+  }
+  return names;
+}
+
+// Through release 775458e, elapsedTime was a number of milliseconds. A condition that compares it
+// with a number keeps its meaning, instead of silently selecting nothing.
+void CompareInMilliseconds(const std::vector<std::string>& names, Expr& condition) {
+  const auto is_number = [](const ExprPtr& side) {
+    return side->kind == ExprKind::kLiteral && side->literal.is_number();
+  };
+  std::vector<ExprPtr>& args = condition.args;
+  const bool with_number =
+      condition.kind == ExprKind::kComparison && std::any_of(args.begin(), args.end(), is_number);
+  for (ExprPtr& arg : args) {
+    if (arg == nullptr) continue;
+    CompareInMilliseconds(names, *arg);
+    if (!with_number || arg->kind != ExprKind::kVariable ||
+        std::find(names.begin(), names.end(), arg->name) == names.end()) {
+      continue;
+    }
+    auto component = std::make_unique<Expr>();
+    component->kind = ExprKind::kProperty;
+    component->name = "milliseconds";
+    component->begin = arg->begin;
+    component->end = arg->end;
+    component->args.push_back(std::move(arg));
+    arg = std::move(component);
+  }
 }
 
 }  // namespace
@@ -213,6 +261,9 @@ absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {
     if (TryKeyword(Keyword::kWhere)) {
       GRAPHDB_ASSIGN_OR_RETURN(yielded.where, ParseExpression());
     }
+  }
+  if (kind == Kind::kShowTransactions && yielded.where != nullptr) {
+    CompareInMilliseconds(ElapsedTimeNames(yielded), *yielded.where);
   }
   ProjectionClause result;
   if (TryKeyword(Keyword::kReturn)) {
