@@ -12,12 +12,11 @@
 //   2. A SlotSet's ranges are sorted, disjoint and don't touch.
 //   3. EvenShare(0..n-1, n) covers every slot exactly once.
 //
-// Which ids an allocator may hand out. *Plain* ids, 1 to kPlainIdLimit - 1, are
-// those a client names or a single-shard node counts up. *Placed* ids come from
-// UnmixToId and are redrawn with the next counter unless IsPlacedId holds
-// (about every second one does, being below 2^63, so that a driver never shows
-// a negative id). The two kinds can't collide, and after a restore IdFloor says
-// above what each allocator goes on (rule M1).
+// There are two kinds of id, which cannot collide (docs/adr/0021-placed-and-plain-ids.md).
+// *Plain* ids, 1 to kPlainIdLimit - 1, are those that a client names or the allocator counts up.
+// *Placed* ids come from UnmixToId, with the first counter for which IsPlacedId holds. Releases
+// through 775458e give them to relationships. After a restore, IdFloor says above which numbers
+// the allocator continues (rule M1).
 //
 // Pure functions and value types; thread-safe.
 #pragma once

@@ -1,6 +1,7 @@
 #include "sim/workload/elements_model.h"
 
 #include <algorithm>
+#include <limits>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -216,6 +217,10 @@ ElementsModel::Verdict ElementsModel::CreateEdge(const v1::CreateEdge& create, i
     return Verdict::kWrong;
   }
   if (actual_ == nullptr) return Verdict::kFits;
+  if (edge.id() >> std::numeric_limits<double>::digits != 0) {
+    about_ = absl::StrCat("the assigned id ", edge.id(), " is not below 2^53");
+    return Verdict::kWrong;
+  }
   return Compare(edge, ResultAt(*actual_, place).edge());
 }
 

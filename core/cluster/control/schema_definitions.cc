@@ -23,6 +23,10 @@ bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema*
       continue;
     }
     changed = true;
+    // Lookup indexes are not carried, and give way to a definition that has their name.
+    if (definition.name == next->lookups().labels() || definition.name == next->lookups().types()) {
+      next->clear_lookups();
+    }
     *index->mutable_definition() = ToProto(definition);
     index->set_phase(v1::INDEX_REBUILDING);
     index->set_created(next->revision());

@@ -20,7 +20,7 @@
 namespace graphdb::cluster::schema {
 namespace {
 
-using Breach = std::optional<std::string>;
+using Breach = std::optional<txn::Breach>;
 
 bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   return std::none_of(replies.begin(), replies.end(), [&](const v1::ShardControlReply& shard) {
@@ -106,7 +106,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
     for (v1::SchemaIndex& now : *next->mutable_indexes()) {
       if (now.SerializeAsString() != index->SerializeAsString()) continue;
       if (breach.has_value()) {
-        Fail(*index, *breach, next);
+        Fail(*index, breach->detail, next);
       } else if (graph::IsConstraint(now.definition()) && now.phase() == v1::INDEX_BUILDING) {
         now.set_phase(v1::INDEX_VALIDATING);
         next->set_enforced_since(next->revision());

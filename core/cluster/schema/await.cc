@@ -3,11 +3,12 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/control/schema_store.h"
+#include "core/cluster/schema/lookups.h"
 #include "core/cypher/value/error.h"
-#include "core/graph/schema_rules.h"
 
 namespace graphdb::cluster::schema {
 namespace {
@@ -28,12 +29,14 @@ class IndexWatch {
   Task<absl::StatusOr<std::string>> FindPending() {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
     GRAPHDB_CO_ASSIGN_OR_RETURN(std::string pending, PendingIn(meta.schema()));
-    if (!pending.empty() || !Awaits(graph::kLabelIndexName)) co_return pending;
+    const std::vector<graph::IndexDefinition> lookups = LookupsOf(meta.schema());
+    const bool of_labels = !lookups.empty() && !lookups[0].relationships && Awaits(lookups[0].name);
+    if (!pending.empty() || !of_labels) co_return pending;
     control::ControlReplies replies;
     if (meta.cluster_version() >= shard::kIndexClusterVersion) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
     }
-    co_return std::string(PercentBuilt(replies, "") < 100 ? graph::kLabelIndexName : "");
+    co_return PercentBuilt(replies, "") < 100 ? lookups[0].name : std::string();
   }
 
  private:
@@ -44,7 +47,8 @@ class IndexWatch {
       if (request.failure().empty() || !building_.contains(request.revision())) continue;
       return ProcedureError("IndexCreationFailed", request.failure());
     }
-    if (!Awaits(graph::kLabelIndexName) && FindIndex(schema, *name_) == nullptr) {
+    if (name_.has_value() && !FindLookup(schema, *name_).has_value() &&
+        FindIndex(schema, *name_) == nullptr) {
       return ProcedureError("IndexNotFound", absl::StrCat("index `", *name_, "` does not exist"));
     }
     std::string pending;

@@ -12,9 +12,12 @@
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/cluster/schema/advance.h"
 #include "core/cluster/schema/await.h"
-#include "core/cypher/value/error.h"
+#include "core/cluster/schema/lookups.h"
+#include "core/cluster/schema/refusals.h"
+#include "core/graph/codec.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
@@ -31,16 +34,12 @@ constexpr Duration kPauseMax = Duration::Milliseconds(200);
 constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
 constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 
-using cypher::SchemaError;
 using graph::IsConstraint;
 using graph::kLabelIndexName;
 
-std::string KindOf(bool constraint) { return constraint ? "constraint" : "index"; }
-const char* TitleOf(bool constraint) { return constraint ? "Constraint" : "Index"; }
-
 std::string GeneratedName(const v1::IndexDefinition& definition) {
   const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
-  return absl::StrCat(KindOf(IsConstraint(definition)), "_", hash.substr(0, 8));
+  return absl::StrCat(IsConstraint(definition) ? "constraint_" : "index_", hash.substr(0, 8));
 }
 
 // Whether `other` does the work of `wanted`, or cannot exist beside it.
@@ -69,28 +68,6 @@ bool Satisfies(const v1::IndexDefinition& rival, const v1::IndexDefinition& want
   return rival.name() == wanted.name() ||
          (rival.types() == wanted.types() &&
           (wanted.kind() != v1::IndexDefinition::KEY || rival.kind() == wanted.kind()));
-}
-
-absl::Status ExistsError(const v1::IndexDefinition& rival, const v1::IndexDefinition& wanted) {
-  const std::string what = absl::StrCat(KindOf(IsConstraint(rival)), " `", rival.name(), "`");
-  if (rival.name() != wanted.name()) {
-    const char* const of_constraint =
-        IsConstraint(wanted) ? "ConstraintExists" : "IndexedByConstraint";
-    return SchemaError(IsConstraint(rival) ? of_constraint : "IndexExists",
-                       absl::StrCat(what, " already covers this label and these properties"));
-  }
-  const bool equivalent = FromProto(rival) == FromProto(wanted);
-  return SchemaError(absl::StrCat(equivalent ? "Equivalent" : "", TitleOf(IsConstraint(rival)),
-                                  equivalent ? "Exists" : "NameExists"),
-                     absl::StrCat(what, " already exists"));
-}
-
-absl::Status DropError(bool constraint, std::string message) {
-  return SchemaError(absl::StrCat(TitleOf(constraint), "DropFailed"), std::move(message));
-}
-
-absl::Status CreationError(bool constraint, std::string message) {
-  return SchemaError(absl::StrCat(TitleOf(constraint), "CreationFailed"), std::move(message));
 }
 
 absl::Status AcceptsWrites(const control::ControlReplies& replies) {
@@ -127,23 +104,25 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) override {
+    if (IsLookup(definition)) co_return co_await CreateLookup(std::move(definition), if_not_exists);
     v1::IndexDefinition wanted = ToProto(definition);
     if (wanted.name().empty()) wanted.set_name(GeneratedName(wanted));
     GRAPHDB_CO_RETURN_IF_ERROR(CheckDefinition(wanted));
-    if (wanted.name() == kLabelIndexName) {
-      co_return SchemaError("IndexNameExists", "the name `labels` belongs to the label index");
-    }
+    if (wanted.name() == kLabelIndexName) co_return ReservedNameError();
     if (!definition.is_basic()) {
       GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitIndexVersion(context_, /*basic=*/false)).status());
     }
     std::string name = wanted.name();
     const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      if (const auto lookup = FindLookup(*next, wanted.name())) {
+        return ExistsError(*lookup, FromProto(wanted));
+      }
       if (const v1::SchemaIndex* const rival = FindRival(*next, FromProto(wanted))) {
         name = rival->definition().name();
         // The first attempt may have reached the other side of a migration.
         const bool repeated = request_.retry && FromProto(rival->definition()) == FromProto(wanted);
         if ((if_not_exists && Satisfies(rival->definition(), wanted)) || repeated) return false;
-        return ExistsError(rival->definition(), wanted);
+        return ExistsError(FromProto(rival->definition()), FromProto(wanted));
       }
       if (static_cast<size_t>(next->indexes_size()) >= graph::kIndexesMax) {
         return absl::ResourceExhaustedError(
@@ -164,21 +143,17 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override {
+    // Any other lookup index was created at that version.
     if (name == kLabelIndexName && !constraint) {
-      co_return DropError(constraint, "the label index cannot be dropped");
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitLookupVersion());
     }
     const Edit remove = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      if (!constraint && RemoveLookup(name, next)) return true;
       const v1::SchemaIndex* const index = FindIndex(*next, name);
       if (index == nullptr && (if_exists || request_.retry)) return false;
-      if (index == nullptr) {
-        return DropError(constraint,
-                         absl::StrCat(KindOf(constraint), " `", name, "` does not exist"));
-      }
+      if (index == nullptr) return NothingToDropError(constraint, name);
       if (IsConstraint(index->definition()) != constraint) {
-        return DropError(constraint,
-                         absl::StrCat("`", name,
-                                      constraint ? "` is an index; use DROP INDEX"
-                                                 : "` is a constraint; use DROP CONSTRAINT"));
+        return DropOfOtherKindError(constraint, name);
       }
       RemoveIndex(name, next);
       return true;
@@ -195,11 +170,16 @@ class Commands final : public cypher::SchemaCommands {
     if (meta.cluster_version() >= shard::kIndexClusterVersion) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
     }
-    const double labels = PercentBuilt(replies, "");
-    std::vector<cypher::IndexInfo> all = {{{kLabelIndexName, "", {}}, 0, labels == 100, labels}};
+    std::vector<cypher::IndexInfo> all;
     for (const v1::SchemaIndex& index : meta.schema().indexes()) {
-      all.push_back({FromProto(index.definition()), all.size(), index.phase() == v1::INDEX_ONLINE,
+      all.push_back({FromProto(index.definition()), all.size() + 1,
+                     index.phase() == v1::INDEX_ONLINE,
                      PercentBuilt(replies, index.definition().name()), KeyStateOf(meta, index)});
+    }
+    const uint64_t last_id = all.size();
+    for (const graph::IndexDefinition& lookup : LookupsOf(meta.schema())) {
+      const double built = lookup.relationships ? 100 : PercentBuilt(replies, "");
+      all.push_back({lookup, lookup.relationships ? last_id + 1 : 0, built == 100, built});
     }
     std::sort(all.begin(), all.end(),
               [](const auto& a, const auto& b) { return a.definition.name < b.definition.name; });
@@ -211,6 +191,34 @@ class Commands final : public cypher::SchemaCommands {
   }
 
  private:
+  Task<absl::Status> AwaitLookupVersion() {
+    const absl::StatusOr<v1::MetaStateView> meta = co_await control::AwaitClusterVersion(
+        context_, "dropping or creating a lookup index needs", shard::kLookupClusterVersion);
+    co_return meta.status();
+  }
+
+  txn::AsyncOr<bool> CreateLookup(graph::IndexDefinition wanted, bool if_not_exists) {
+    if (wanted.name.empty()) {
+      wanted.name = wanted.relationships ? GeneratedName(ToProto(wanted)) : kLabelIndexName;
+    }
+    const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool added, AddLookup(wanted, if_not_exists, next));
+      if (added) GRAPHDB_RETURN_IF_ERROR(graph::ValidateName("index name", wanted.name));
+      return added;
+    };
+    // A command that changes nothing needs neither the cluster version nor a writable database.
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context_.MetaState());
+    if (OwnRequest(meta.schema()) == nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changes, add(meta.mutable_schema()));
+      if (!changes) co_return false;
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitLookupVersion());
+    }
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(add));
+    // Confirm looks at the indexes that shards build, which a lookup index is not among.
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema, wanted.name, /*exists=*/false));
+    co_return OwnRequest(schema) != nullptr;
+  }
+
   const v1::SchemaRequest* OwnRequest(const v1::Schema& schema) const {
     for (const v1::SchemaRequest& one : schema.requests()) {
       if (one.session() == request_.session && one.sequence() == request_.sequence) return &one;

@@ -27,20 +27,23 @@ class Commands final : public cypher::TransactionCommands {
       for (const v1::RunningStatement& running : answer->statements().statements()) {
         all.push_back({running.id(), context_.NodeName(NodeId(node)), running.text(),
                        running.status(), running.started_unix_ms(), running.elapsed_ms(),
-                       running.memory_bytes(), running.conflicts(), running.waiting_for()});
+                       running.memory_bytes(), running.conflicts(), running.waiting_for(),
+                       running.user()});
       }
     }
     co_return all;
   }
 
-  txn::AsyncOr<std::string> Terminate(std::string id) override {
+  txn::AsyncOr<cypher::Termination> Terminate(std::string id) override {
     const NodeId node = OwnerOf(id);
-    if (node == kNoNode) co_return std::string("Transaction not found.");
+    if (node == kNoNode) co_return cypher::Termination{"Transaction not found."};
     v1::NodeRequest request;
     request.mutable_statements()->set_terminate(std::move(id));
     const control::NodeAnswer answer =
         co_await context_.AskNode(node, std::move(request), control::kAskNodeFor);
-    if (answer.ok()) co_return answer->statements().outcome();
+    if (answer.ok()) {
+      co_return cypher::Termination{answer->statements().outcome(), answer->statements().user()};
+    }
     co_return absl::UnavailableError(absl::StrCat("cannot terminate a transaction on ",
                                                   context_.NodeName(node), ": ",
                                                   answer.status().message()));

@@ -158,18 +158,21 @@ void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::
   if (request.has_query()) {
     return RunStatement(std::move(request), std::move(reply), std::move(backlog), std::move(user));
   }
-  if (request.has_begin()) return Begin(std::move(request), std::move(reply), std::move(backlog));
+  if (request.has_begin()) {
+    return Begin(std::move(request), std::move(reply), std::move(backlog), std::move(user));
+  }
   if (request.has_commit()) return Commit(std::move(request), std::move(reply));
   reply(ErrorResponse(absl::StatusCode::kInvalidArgument, v1::SEMANTIC,
                       "a request holds a query, a batch or an admin request"));
 }
 
-void Gateway::Begin(v1::ClientRequest request, Reply reply, Backlog backlog) {
+void Gateway::Begin(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user) {
   request.set_retry(false);
   request.clear_routing();
   auto client =
       ClientOf(request, !request.begin().read_only(), std::move(reply), std::move(backlog));
   client.holds_transaction = true;
+  client.user = std::move(user);
   registry_->Start(std::move(request), std::move(client),
                    [this](statement::Statement& statement, const v1::ClientRequest& admitted) {
                      return open_->Hold(statement, RunRequestOf(admitted, statement));
@@ -213,11 +216,13 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
   PlanOr plan = PlanOf(request.query());
   auto client =
       ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
+  client.user = user;
   auto run = [this, plan = std::move(plan), user = std::move(user)](
                  statement::Statement& statement, v1::ClientRequest admitted) mutable {
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
     hooks.csv_files = env_.csv_files;
     hooks.unix_ms = env_.clock.WallUnixMilliseconds();
+    hooks.began = env_.clock.Monotonic();
     if (plan.ok() && (*plan)->may_use_image() && options_.read_cache_bytes > 0) {
       hooks.images = images_.get();
       hooks.plan_for_image = [this, text = &(*plan)->text()](const image::GraphImage& image) {
@@ -240,6 +245,7 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
                       std::move(hooks));
     }
     v1::TransactionRef ref = admitted.transaction();
+    hooks.transaction_unix_ms = open_->BegunUnixMs(ref);
     auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
                  hooks = std::move(hooks)](txn::GraphTransaction& transaction,
                                            statement::DeferredReads& deferred) mutable {

@@ -76,7 +76,7 @@ class Gateway {
                                                               const image::GraphImage& image);
   void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
   void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
-  void Begin(v1::ClientRequest request, Reply reply, Backlog backlog);
+  void Begin(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Commit(v1::ClientRequest request, Reply reply);
 
   const NodeOptions& options_;

@@ -35,6 +35,7 @@ struct OpenTransactions::Open {
 
   Statement& holder;
   std::string id;
+  int64_t begun_unix_ms = 0;
   txn::GraphTransaction* transaction = nullptr;
   DeferredReads deferred;
   uint64_t steps = 0;
@@ -52,6 +53,7 @@ Task<v1::ClientResponse> OpenTransactions::Hold(Statement& statement, txn::RunRe
                                          " transactions are open on this node; try again"));
   }
   const auto open = std::make_shared<Open>(statement);
+  open->begun_unix_ms = env_.clock.WallUnixMilliseconds();
   how.once = true;
   const txn::TransactionManager::Body body = [this, open](txn::GraphTransaction& transaction) {
     return AwaitEnd(open, transaction);
@@ -164,6 +166,11 @@ Task<v1::ClientResponse> OpenTransactions::Settle(txn::RunRequest how) {
   how.once = true;
   const txn::TransactionManager::Body body = NeverCommitted;
   co_return ResponseOf(co_await manager_.Run(std::move(how), body));
+}
+
+std::optional<int64_t> OpenTransactions::BegunUnixMs(const v1::TransactionRef& ref) const {
+  const auto found = open_.find(ref.id());
+  return found == open_.end() ? std::nullopt : std::optional(found->second->begun_unix_ms);
 }
 
 v1::ClientResponse OpenTransactions::Rollback(const v1::TransactionRef& ref) {

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/functional/any_invocable.h"
@@ -47,6 +48,8 @@ class OpenTransactions {
   // Ends that step early if it is running and only reads. Always succeeds.
   v1::ClientResponse Discard(const v1::TransactionRef& ref);
 
+  // When it began, by the wall clock. Unset if it is not open.
+  std::optional<int64_t> BegunUnixMs(const v1::TransactionRef& ref) const;
   size_t size() const { return open_.size(); }
 
  private:

@@ -182,6 +182,11 @@ cypher::ExecuteOptions QueryRun::Options() {
   // PROFILE also calls it on a worker; reading the monotonic clock changes nothing.
   options.clock = [this] { return manager_->client().Now().nanoseconds(); };
   options.unix_ms = hooks_.unix_ms;
+  options.transaction_unix_ms = hooks_.transaction_unix_ms;
+  // A worker may read only the monotonic clock.
+  options.real_unix_ms = [this] {
+    return hooks_.unix_ms + (manager_->client().Now() - hooks_.began).milliseconds();
+  };
   options.csv_files = hooks_.csv_files;
   options.plan_as_profile = plan_as_profile_;
   options.server = hooks_.server.get();

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/tuning.h"
@@ -42,6 +43,8 @@ struct QueryHooks {
   statement::PlanForImage plan_for_image = nullptr;
   statement::DeferredReads* deferred = nullptr;             // of `open`
   std::shared_ptr<const graph::Catalog> catalog = nullptr;  // for the statements of procedures
+  Instant began = {};                                       // the monotonic time at `unix_ms`
+  std::optional<int64_t> transaction_unix_ms = {};          // when `open` began
 };
 
 // The plan of the request's text, or why there is none.

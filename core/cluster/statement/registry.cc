@@ -179,11 +179,8 @@ std::string Registry::IdOf(const Entry& entry) const {
 }
 
 v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
+  if (!request.terminate().empty()) return Terminate(request.terminate());
   v1::StatementList list;
-  if (!request.terminate().empty()) {
-    list.set_outcome(Terminate(request.terminate()));
-    return list;
-  }
   const Instant now = env_.clock.Monotonic();
   const int64_t now_unix_ms = env_.clock.WallUnixMilliseconds();
   for (const auto& [number, entry] : entries_) {
@@ -192,6 +189,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
     v1::RunningStatement* const shown = list.add_statements();
     shown->set_id(IdOf(*entry));
     shown->set_text(entry->text);
+    shown->set_user(entry->statement.user());
     shown->set_status(StatusOf(entry->statement));
     shown->set_started_unix_ms(now_unix_ms - elapsed_ms);
     shown->set_elapsed_ms(static_cast<uint64_t>(elapsed_ms));
@@ -203,19 +201,26 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
   return list;
 }
 
-std::string Registry::Terminate(const std::string& id) {
+v1::StatementList Registry::Terminate(const std::string& id) {
   const auto found = std::find_if(entries_.begin(), entries_.end(), [&](const auto& numbered) {
     const Entry& listed = *numbered.second;
     return (listed.is_query || listed.is_begin) && IdOf(listed) == id;
   });
-  if (found == entries_.end()) return "Transaction not found.";
+  v1::StatementList answer;
+  if (found == entries_.end()) {
+    answer.set_outcome("Transaction not found.");
+    return answer;
+  }
   const EntryRef entry = found->second;
+  answer.set_user(entry->statement.user());
   if (entry->statement.may_commit() && !entry->statement.has_partial_effect()) {
-    return "The transaction is committing and cannot be stopped.";
+    answer.set_outcome("The transaction is committing and cannot be stopped.");
+    return answer;
   }
   env_.log.Log(env::LogLevel::kInfo, "query", absl::StrCat("terminating statement ", id));
   entry->statement.Terminate();
-  return "Transaction terminated.";
+  answer.set_outcome("Transaction terminated.");
+  return answer;
 }
 
 WorkStats Registry::Stats() {

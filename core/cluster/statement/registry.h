@@ -73,7 +73,7 @@ class Registry {
   void ArmSweep();
   void Sweep();
   std::string IdOf(const Entry& entry) const;
-  std::string Terminate(const std::string& id);
+  v1::StatementList Terminate(const std::string& id);
 
   const NodeOptions& options_;
   env::Env& env_;

@@ -34,6 +34,7 @@ class Statement {
     bool may_write = false;
     bool retry = false;
     bool holds_transaction = false;
+    std::string user = {};
   };
 
   class Hop {
@@ -61,6 +62,7 @@ class Statement {
   // Whether it runs on a worker and has used up its time slice.
   bool SliceIsOver() const { return on_worker_ && env_.workers->SliceIsOver(); }
   Reservation& memory() { return memory_; }
+  const std::string& user() const { return client_.user; }
 
   // Lets other events of the loop run.
   Task<bool> Pause(Duration duration);

@@ -228,7 +228,7 @@ class WorkerTransactionCommands final : public cypher::TransactionCommands {
     co_await statement_.ToLoop();
     co_return co_await inner_.List();
   }
-  AsyncOr<std::string> Terminate(std::string id) override {
+  AsyncOr<cypher::Termination> Terminate(std::string id) override {
     co_await statement_.ToLoop();
     co_return co_await inner_.Terminate(std::move(id));
   }

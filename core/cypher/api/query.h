@@ -25,6 +25,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -226,6 +227,9 @@ struct ExecuteOptions {
   // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.
   // One body runs at a time, but another may run while it waits for a call of its transaction.
   std::function<Task<std::vector<absl::Status>>(std::vector<InnerBody> bodies)> run_transactions;
+  // If unset, these two clocks show `unix_ms`. The second is called on any thread.
+  std::optional<int64_t> transaction_unix_ms;
+  std::function<int64_t()> real_unix_ms;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph

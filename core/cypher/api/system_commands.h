@@ -33,11 +33,12 @@ class SchemaCommands {
   // A statement that makes several changes names each one before it, so that a retry of the
   // statement recognizes those that have been made.
   virtual void NameNextChange(absl::string_view name) {}
+  // A definition without label and properties stands for a lookup index.
   // Returns when the index is usable; false if `if_not_exists` applied. An empty name is generated.
   virtual txn::AsyncOr<bool> Create(graph::IndexDefinition definition, bool if_not_exists) = 0;
   // Returns false if `if_exists` applied.
   virtual txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) = 0;
-  // Sorted by name. The label index is listed as a definition without label and properties.
+  // Sorted by name, with the lookup indexes.
   virtual txn::AsyncOr<std::vector<IndexInfo>> List() = 0;
   // Returns when that index is online, or without a name all of them. Fails with a ProcedureError
   // if it does not exist, if its creation fails, or after `timeout`.
@@ -54,6 +55,12 @@ struct StatementInfo {
   uint64_t memory_bytes = 0;
   uint64_t conflicts = 0;
   std::string waiting_for = {};  // empty unless another transaction blocks it
+  std::string user = {};         // empty if the database has no users
+};
+
+struct Termination {
+  std::string message;    // a sentence that says what happened
+  std::string user = {};  // as in StatementInfo
 };
 
 class TransactionCommands {
@@ -61,8 +68,7 @@ class TransactionCommands {
   virtual ~TransactionCommands() = default;
   // The statements that are running on any node that answers.
   virtual txn::AsyncOr<std::vector<StatementInfo>> List() = 0;
-  // Returns a sentence that says what happened.
-  virtual txn::AsyncOr<std::string> Terminate(std::string id) = 0;
+  virtual txn::AsyncOr<Termination> Terminate(std::string id) = 0;
 };
 
 }  // namespace graphdb::cypher

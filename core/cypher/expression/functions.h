@@ -4,6 +4,7 @@
 // Pure; thread-safe.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -53,7 +54,13 @@ struct EvalContext {
   std::shared_ptr<RegexCache> regexes;
   const Datum* case_subject = nullptr;  // of the innermost ExprKind::kExtendedCase
   uint64_t virtual_elements = 0;        // made so far; their ids count down from -1
+  int64_t transaction_unix_ms = 0;
+  const std::function<int64_t()>* real_unix_ms = nullptr;  // null: the time stands at `unix_ms`
 };
+
+inline int64_t RealUnixMs(const EvalContext& context) {
+  return context.real_unix_ms == nullptr ? context.unix_ms : (*context.real_unix_ms)();
+}
 
 // 64 random bits.
 absl::StatusOr<uint64_t> Draw(EvalContext& context);

@@ -146,7 +146,7 @@ Result FieldOf(EvalContext&, const Datum* args, size_t) {
 }
 
 Result CurrentTimestamp(EvalContext& context, const Datum*, size_t) {
-  return Datum::Integer(context.unix_ms);
+  return Datum::Integer(RealUnixMs(context));
 }
 
 Result FormatValue(EvalContext&, const Datum* args, size_t) {
@@ -168,8 +168,8 @@ constexpr FunctionSpec kApocDateFunctions[] = {
     Apoc("apoc.date.convertFormat(temporal :: STRING, currentFormat :: STRING, convertTo = "
          "\"yyyy-MM-dd\" :: STRING) :: STRING",
          "Reads a date in one format and writes it in another.", ConvertFormat),
-    Apoc("apoc.date.currentTimestamp() :: INTEGER", "The same as timestamp().", CurrentTimestamp,
-         kReadsClock),
+    Apoc("apoc.date.currentTimestamp() :: INTEGER", "The milliseconds from 1970 to this call.",
+         CurrentTimestamp, kReadsClock),
     Apoc("apoc.date.field(time :: INTEGER | FLOAT, unit = \"d\" :: STRING, timezone = \"UTC\" :: "
          "STRING) :: INTEGER",
          "A field, from ms to year, of the instant at so many milliseconds since 1970.", FieldOf),

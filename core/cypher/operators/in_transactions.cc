@@ -152,6 +152,7 @@ class InTransactionsOperator : public Operator {
   // Runs again after a conflict.
   Task<absl::Status> Attempt(txn::GraphTransaction& transaction, Group& group) {
     ExecuteOptions options = context_.options();
+    options.transaction_unix_ms = RealUnixMs(context_.eval());
     if (options.hold_memory) {
       options.hold_memory = [this, &group](size_t bytes) {
         group.memory_bytes = bytes;

@@ -313,12 +313,14 @@ TEST_F(OperatorsTest, AnOrderedPlanOutlivesItsIndex) {
 class TwoStatements : public TransactionCommands {
  public:
   txn::AsyncOr<std::vector<StatementInfo>> List() override { co_return statements_; }
-  txn::AsyncOr<std::string> Terminate(std::string id) override { co_return "ended " + id; }
+  txn::AsyncOr<Termination> Terminate(std::string id) override {
+    co_return Termination{"ended " + id, "bo"};
+  }
 
  private:
   const std::vector<StatementInfo> statements_ = {
       {"a-1", "a", "RETURN 1", "Running", 1'700'000'000'123, 5, 64},
-      {"b-1", "b", "RETURN 2", "Running", 0, 7000, 0}};
+      {"b-1", "b", "RETURN 2", "Running", 0, 7250, 0, 0, "", "bo"}};
 };
 
 TEST_F(OperatorsTest, TransactionsAreListedAndTerminated) {
@@ -328,11 +330,34 @@ TEST_F(OperatorsTest, TransactionsAreListedAndTerminated) {
   options_.execute.transactions = &statements;
   options_.parameters["ids"] = Datum::List({Datum::String("a-1"), Datum::String("b-1")});
   EXPECT_EQ(Datum::List(Run("SHOW TRANSACTIONS").rows[0]).ToString(),
-            "['a-1', 'a', 'RETURN 1', 'Running', '2023-11-14T22:13:20.123Z', 5, 64]");
+            "['a-1', 'a', 'RETURN 1', 'Running', '2023-11-14T22:13:20.123Z', " +
+                Value("RETURN duration('PT0.005S')") + ", 64, 'neo4j', 'a-1', '', '', '']");
+  EXPECT_EQ(Value("SHOW TRANSACTIONS YIELD username, elapsedTime WHERE elapsedTime = "
+                  "duration('PT7.25S') RETURN username"),
+            "'bo'");
+  EXPECT_EQ(
+      Value("SHOW TRANSACTIONS YIELD node, elapsedTime AS t WHERE NOT 1 < t < 7250 RETURN node"),
+      "'b'");
+  EXPECT_EQ(Value("SHOW TRANSACTION 'a-1' YIELD cpuTime"), "null");
+  EXPECT_EQ(Value("TERMINATE TRANSACTION 'b-1' YIELD username"), "'bo'");
   EXPECT_EQ(Value("SHOW TRANSACTIONS WHERE elapsedTime > 1000"), "'b-1'");
   EXPECT_EQ(Value("SHOW TRANSACTION 'b-1' YIELD node"), "'b'");
   EXPECT_EQ(Value("TERMINATE TRANSACTIONS $ids, 'c' YIELD message RETURN collect(message)"),
             "['ended a-1', 'ended b-1', 'ended c']");
+}
+
+TEST_F(OperatorsTest, EachFunctionReadsItsClock) {
+  options_.execute.transaction_unix_ms = 1'000;
+  options_.execute.unix_ms = 2'000;
+  options_.execute.real_unix_ms = [] { return int64_t{3'000}; };
+  for (const std::string name : {"datetime", "localdatetime", "time", "localtime"}) {
+    EXPECT_EQ(Value("RETURN [t IN [" + name + ".transaction(), " + name + "(), " + name +
+                    ".statement(), " + name + ".realtime('+02:00')] | t.second]"),
+              "[1, 2, 2, 3]")
+        << name;
+  }
+  EXPECT_EQ(Value("RETURN [timestamp(), apoc.date.currentTimestamp()]"), "[2000, 3000]");
+  EXPECT_EQ(Value("RETURN max(datetime.realtime().epochMillis)"), "3000");
 }
 
 }  // namespace

@@ -113,6 +113,8 @@ class RangeTask : public ParallelTask {
     options.image = given.image;
     options.clock = given.clock;
     options.unix_ms = given.unix_ms;
+    options.transaction_unix_ms = given.transaction_unix_ms;
+    options.real_unix_ms = given.real_unix_ms;
     options.hold_memory = [this](size_t bytes) {
       return bytes <= reserved_.bytes() + 4 * kStepBytesMax()
                  ? absl::OkStatus()

@@ -84,6 +84,8 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.limits = &options_.limits;
   eval_.random = options_.random;
   eval_.unix_ms = options_.unix_ms;
+  eval_.transaction_unix_ms = options_.transaction_unix_ms.value_or(options_.unix_ms);
+  if (options_.real_unix_ms) eval_.real_unix_ms = &options_.real_unix_ms;
   eval_.image = options_.image.get();
   eval_.wanted = &wanted_;
   eval_.owner = this;

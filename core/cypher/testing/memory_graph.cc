@@ -48,6 +48,10 @@ graph::Catalog MemoryGraph::Catalog() const {
 }
 
 txn::AsyncOr<bool> MemorySchema::Create(graph::IndexDefinition definition, bool if_not_exists) {
+  if (definition.properties.empty()) {  // its lookup index is always there
+    if (if_not_exists) co_return false;
+    co_return absl::FailedPreconditionError("there is a lookup index");
+  }
   if (definition.name.empty()) definition.name = absl::StrCat("index_", indexes_.size() + 1);
   const auto at = std::find_if(indexes_.begin(), indexes_.end(),
                                [&](const auto& index) { return index.name >= definition.name; });

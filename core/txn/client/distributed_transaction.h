@@ -268,7 +268,7 @@ class DistributedTransaction final : public GraphTransaction {
   std::map<std::string, Buffered, storage::KeyLess> writes_;
   size_t write_bytes_ = 0;  // of what is in writes_
   uint64_t last_write_ = 0;
-  std::vector<std::string> chosen_keys_;  // of nodes whose ids the cluster chose
+  std::vector<std::string> chosen_keys_;  // of elements whose ids the cluster chose
   std::set<std::string> read_keys_;
   std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
   ReadCache cache_;

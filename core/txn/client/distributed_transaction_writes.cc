@@ -67,13 +67,14 @@ AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
 
 AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
     graph::Relationship relationship) {
-  const Slot slot = storage::SlotOf(relationship.start);
-  // About every second counter gives an id that may be used (core/storage/slots.h).
+  // The record of the id lies with the start node, so that it adds no shard to the commit.
   while (relationship.id.value() == 0) {
-    const absl::StatusOr<uint64_t> counter = co_await manager_.ids().Next();
-    if (!counter.ok()) co_return counter.status();
-    const uint64_t id = storage::UnmixToId(slot, *counter);
-    if (storage::IsPlacedId(id)) relationship.id = RelationshipId(id);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id,
+                                co_await manager_.ids().NextBeside(relationship.start));
+    std::string key = storage::RelationshipKey(RelationshipId(id));
+    if (writes_.contains(key)) continue;  // of an imported relationship
+    relationship.id = RelationshipId(id);
+    chosen_keys_.push_back(std::move(key));
   }
   const absl::Status sound = Validate(relationship, manager_.client());
   if (!sound.ok()) co_return sound;

@@ -23,27 +23,32 @@ std::string Shortened(std::string text) {
   return text + "...";
 }
 
-std::string Describe(const v1::IndexDefinition& constraint, ElementId other,
-                     const graph::Node& node) {
-  std::string text = absl::StrCat(constraint.relationships() ? "relationships " : "nodes ",
-                                  std::min(other, node.id).value(), " and ",
-                                  std::max(other, node.id).value(), " both have ");
+// `holder` had the value first, as far as that is known.
+Breach DescribeDuplicate(const v1::IndexDefinition& constraint, ElementId holder, ElementId other,
+                         const graph::PropertyMap& properties) {
+  const bool edges = constraint.relationships();
+  std::string label;
   if (!constraint.label().empty()) {
-    absl::StrAppend(&text, constraint.relationships() ? "type `" : "label `", constraint.label(),
-                    "` and ");
+    label = absl::StrCat(edges ? "type `" : "label `", constraint.label(), "` and ");
   }
-  absl::string_view separator;
+  std::string values;
   for (const std::string& name : constraint.properties()) {
-    absl::StrAppend(&text, std::exchange(separator, ", "), "`", name,
-                    "` = ", Shortened(node.properties.at(name).ToString()));
+    absl::StrAppend(&values, values.empty() ? "`" : ", `", name,
+                    "` = ", Shortened(properties.at(name).ToString()));
   }
-  return text;
+  return {
+      absl::StrCat(edges ? "Relationship(" : "Node(", holder.value(), ") already exists with ",
+                   label, constraint.properties_size() > 1 ? "properties " : "property ", values),
+      absl::StrCat(edges ? "relationships " : "nodes ", std::min(holder, other).value(), " and ",
+                   std::max(holder, other).value(), " both have ", label, values)};
 }
 
-absl::Status Violated(const v1::IndexDefinition& constraint, const std::string& how) {
-  return absl::FailedPreconditionError(absl::StrCat(graph::KindTitle(graph::FromProto(constraint)),
-                                                    " `", constraint.name(),
-                                                    "` would be violated: ", how));
+// The summary comes first, because libraries take the label and the property from the first two
+// quoted names.
+absl::Status Violated(const v1::IndexDefinition& constraint, const Breach& breach) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(breach.summary, "; ", graph::KindTitle(graph::FromProto(constraint)), " `",
+                   constraint.name(), "` would be violated: ", breach.detail));
 }
 
 }  // namespace
@@ -81,7 +86,7 @@ absl::Status CheckProperties(const v1::Schema& schema, bool relationship,
                              const graph::Node& element) {
   for (const v1::SchemaIndex& index : schema.indexes()) {
     if (!IsEnforced(index) || index.definition().relationships() != relationship) continue;
-    const std::optional<std::string> breach = FindBreach(index.definition(), element);
+    const std::optional<Breach> breach = FindBreach(index.definition(), element);
     if (breach.has_value()) return Violated(index.definition(), *breach);
   }
   return absl::OkStatus();
@@ -91,7 +96,8 @@ absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, Elemen
                          const graph::Node& node) {
   const v1::SchemaIndex* const index = FindConstraint(schema, set);
   if (index == nullptr) return absl::InternalError("a set of unique keys has no constraint");
-  return Violated(index->definition(), Describe(index->definition(), other, node));
+  return Violated(index->definition(),
+                  DescribeDuplicate(index->definition(), other, node.id, node.properties));
 }
 
 // A node that keeps its value needs no search: whoever else takes that value finds the node.
@@ -104,24 +110,28 @@ Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
       nodes.push_back(*change.after);
     }
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<std::string> duplicate,
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<Breach> duplicate,
                               co_await FindDuplicate(transaction, constraint, std::move(nodes)));
   co_return duplicate.has_value() ? Violated(constraint, *duplicate) : absl::OkStatus();
 }
 
-AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
-                                                  v1::IndexDefinition constraint,
-                                                  std::vector<graph::Node> nodes) {
+AsyncOr<std::optional<Breach>> FindDuplicate(GraphTransaction& transaction,
+                                             v1::IndexDefinition constraint,
+                                             std::vector<graph::Node> nodes) {
   ElementSearch search;
   search.relationships = constraint.relationships();
   search.label = constraint.label();
   search.properties = shard::NamesOf(constraint.properties());
-  std::map<std::string, std::optional<ElementId>> owners;  // by exact key
+  struct Owners {
+    ElementId given;  // one of `nodes`
+    std::optional<ElementId> found;
+  };
+  std::map<std::string, Owners> owners;  // by exact key
   std::vector<graph::ExactValue> wanted;
   for (const graph::Node& node : nodes) {
     std::optional<std::string> key = graph::ExactKeyOf(node.properties, search.properties);
     if (!key.has_value()) continue;
-    owners.emplace(*std::move(key), std::nullopt);
+    owners.emplace(*std::move(key), Owners{node.id, std::nullopt});
     graph::ValueList values;
     for (const std::string& name : search.properties) values.push_back(node.properties.at(name));
     wanted.push_back(graph::ExactValueOf(values));
@@ -135,8 +145,12 @@ AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
       const auto owner =
           owners.find(graph::ExactKeyOf(node.properties, search.properties).value_or(""));
       if (owner == owners.end()) continue;
-      if (owner->second.has_value()) co_return Describe(constraint, *owner->second, node);
-      owner->second = node.id;
+      const std::optional<ElementId> earlier = std::exchange(owner->second.found, node.id);
+      if (!earlier.has_value()) continue;
+      ElementId holder = *earlier;
+      ElementId other = node.id;
+      if (holder == owner->second.given) std::swap(holder, other);
+      co_return DescribeDuplicate(constraint, holder, other, node.properties);
     }
     cursor = std::move(page->next);
   }

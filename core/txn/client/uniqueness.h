@@ -16,6 +16,7 @@
 #include "core/graph/schema_proto.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/graph_transaction.h"
+#include "core/txn/client/property_constraints.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::txn {
@@ -78,9 +79,9 @@ Task<absl::Status> CheckBySearch(GraphTransaction& transaction,
                                  const std::vector<ElementChange>& changes);
 
 // Searches for the values that `nodes` have of the constraint's properties. If two nodes share one,
-// it returns a description for users, such as "nodes 1 and 2 both have label `A` and `x` = 3".
-AsyncOr<std::optional<std::string>> FindDuplicate(GraphTransaction& transaction,
-                                                  v1::IndexDefinition constraint,
-                                                  std::vector<graph::Node> nodes);
+// it describes them, as in "nodes 1 and 2 both have label `A` and `x` = 3".
+AsyncOr<std::optional<Breach>> FindDuplicate(GraphTransaction& transaction,
+                                             v1::IndexDefinition constraint,
+                                             std::vector<graph::Node> nodes);
 
 }  // namespace graphdb::txn

@@ -69,6 +69,14 @@ const cases = {
       [{ user: 'ada', roles: ['admin'] }, { user: 'bo', roles: ['reader'] }]);
     await fails('SHOW USERS', 'ClientError.Security.Forbidden', '42NFF', bo);
     assert.deepEqual(await column('SHOW CURRENT USER', bo), ['bo']);
+    const idle = open('neo4j', 'bo').beginTransaction();
+    await idle.run('RETURN 1');
+    const [shown] = await rows("SHOW TRANSACTIONS YIELD * WHERE username = 'bo'", ada);
+    assert.ok(neo4j.isDuration(shown.elapsedTime));
+    assert.deepEqual([shown.database, shown.currentQuery], ['neo4j', 'BEGIN']);
+    assert.deepEqual(await rows(`TERMINATE TRANSACTION '${shown.transactionId}' YIELD username`, ada),
+      [{ username: 'bo' }]);
+    assert.ok((await column('SHOW TRANSACTIONS YIELD username', ada)).includes('ada'));
     assert.deepEqual(await column('CALL dbms.showCurrentUser()', bo), ['bo']);
   },
 
@@ -98,6 +106,97 @@ const cases = {
       await fails(text, code, status);
     }
     await fails('RETURN 1', 'ClientError.Database.DatabaseNotFound', '42N00', open('other'));
+  },
+
+  // The driver turns every integer into a double.
+  async relationshipIds() {
+    const made = await rows(`CREATE (hub:Hub) WITH hub UNWIND range(1, 100) AS i
+      CREATE (hub)-[out:SPOKE]->(:Rim)-[back:SPOKE]->(hub) WITH [out, back] AS both
+      UNWIND both AS r RETURN r, id(r) AS id`);
+    const ids = made.map((row) => row.id);
+    assert.ok(ids.every(Number.isSafeInteger));
+    assert.equal(new Set(ids).size, 200);
+    assert.deepEqual(made.map((row) => row.r.identity), ids);
+    const found = await graph.run('MATCH ()-[r]->() WHERE id(r) IN $ids RETURN count(r)', { ids });
+    assert.equal(found.records[0].get(0), 200);
+    await graph.run('MATCH ()-[r]->() WHERE id(r) = $id DELETE r', { id: ids[0] });
+    const [next] = await column('MATCH (hub:Hub) CREATE (hub)-[r:SPOKE]->(hub) RETURN id(r)');
+    assert.ok(Number.isSafeInteger(next) && !ids.includes(next));
+    assert.deepEqual(await column('MATCH ()-[r:SPOKE]->() RETURN count(r)'), [200]);
+  },
+
+  async clocks() {
+    const read = `RETURN datetime.transaction().epochMillis AS begun, timestamp() AS statement,
+      datetime.realtime().epochMillis AS real, apoc.date.currentTimestamp() AS current`;
+    const tx = graph.beginTransaction();
+    const [first] = await rows(`CALL apoc.util.sleep(30) ${read}`, tx);
+    const [second] = await rows(read, tx);
+    await tx.commit();
+    assert.equal(second.begun, first.begun);
+    for (const later of [first.real, first.current, second.statement]) assert.ok(later > first.statement);
+    const [alone] = await rows(read);
+    assert.equal(alone.begun, alone.statement);
+    const batches = await rows(`UNWIND [1, 2] AS i CALL { CALL apoc.util.sleep(30) ${read} }
+      IN TRANSACTIONS OF 1 ROW RETURN begun, statement`);
+    assert.equal(batches[0].statement, batches[1].statement);
+    assert.ok(batches.every((batch) => batch.begun >= batch.statement));
+  },
+
+  async wording() {
+    const unique = 'CREATE CONSTRAINT isbn FOR (b:Book) REQUIRE b.isbn IS UNIQUE';
+    const index = 'CREATE INDEX year FOR (b:Book) ON (b.year)';
+    for (const text of [unique, index,
+      'CREATE CONSTRAINT FOR (b:Book) REQUIRE b.isbn IS NOT NULL',
+      'CREATE CONSTRAINT FOR (b:Book) REQUIRE b.year IS :: INTEGER',
+      'CREATE CONSTRAINT FOR ()-[c:CITES]-() REQUIRE (c.page, c.line) IS KEY']) {
+      await graph.run(text);
+    }
+    const [[book, cites]] = await column(
+      "CREATE (b:Book {isbn: 'x'})-[c:CITES {page: 1, line: 2}]->(b) RETURN [id(b), id(c)]");
+    for (const [text, message] of [
+      ["CREATE (:Book {isbn: 'x'})", `^Node\\(${book}\\) already exists with label 'Book' and property 'isbn' = 'x'; ` +
+        "uniqueness constraint 'isbn' would be violated: nodes"],
+      ['CREATE (:Book)', "^Node\\(\\d+\\) with label 'Book' must have the property 'isbn'; .* but no property"],
+      ["CREATE (:Book {isbn: 'y', year: 1.5})", "property 'year' to be of type 'INTEGER', but was of type 'FLOAT'"],
+      ['CREATE ()-[:CITES {page: 1, line: 2}]->()',
+        `^Relationship\\(${cites}\\) already exists with type 'CITES' and properties 'page' = 1, 'line' = 2`],
+      ['CREATE ()-[:CITES {page: 1}]->()', "with type 'CITES' must have the properties \\('page', 'line'\\)"],
+      [unique, "^An equivalent constraint already exists.*constraint 'isbn' already exists"],
+      [index, "^An equivalent index already exists.*index 'year' already exists"],
+    ]) {
+      await assert.rejects(graph.run(text), (error) => {
+        assert.match(error.message.replaceAll('`', "'"), new RegExp(message));
+        return true;
+      });
+    }
+  },
+
+  async emptySchema() {
+    const changes = async (text) => (await graph.run(text)).summary.counters.updates();
+    const lookups = () => rows('SHOW LOOKUP INDEXES YIELD name, entityType');
+    const saved = await column('SHOW LOOKUP INDEXES YIELD createStatement');
+    await graph.run('CREATE (:Kept)-[:KEEPS]->(:Kept)');
+    for (const called of await column('SHOW CONSTRAINTS YIELD name')) await graph.run(`DROP CONSTRAINT ${called}`);
+    for (const called of await column('SHOW INDEXES YIELD name')) {
+      assert.equal((await changes(`DROP INDEX ${called}`)).indexesRemoved, 1);
+    }
+    assert.deepEqual(await rows('SHOW INDEXES'), []);
+    await fails('DROP INDEX labels', 'DatabaseError.Schema.IndexDropFailed', '50N10');
+    await graph.run('CREATE (:Kept)');
+    await graph.run('CALL db.awaitIndexes()');
+    assert.deepEqual(await column('MATCH (n:Kept) RETURN size(collect(n))'), [3]);
+    for (const text of ['CREATE LOOKUP INDEX a IF NOT EXISTS FOR (n) ON EACH labels(n)',
+      'CREATE LOOKUP INDEX b FOR ()-[r]-() ON EACH type(r)']) {
+      assert.equal((await changes(text)).indexesAdded, 1);
+    }
+    assert.deepEqual(await lookups(),
+      [{ name: 'a', entityType: 'NODE' }, { name: 'b', entityType: 'RELATIONSHIP' }]);
+    await graph.run("CALL db.awaitIndex('a')");
+    await fails('CREATE LOOKUP INDEX c FOR (n) ON EACH labels(n)', 'ClientError.Schema.IndexAlreadyExists', '22N70');
+    await fails('CREATE INDEX b FOR (n:Kept) ON (n.x)', 'ClientError.Schema.IndexWithNameAlreadyExists', '22N71');
+    for (const text of ['DROP INDEX a', 'DROP INDEX b', ...saved]) await graph.run(text);
+    assert.deepEqual(await lookups(), [{ name: 'labels', entityType: 'NODE' }]);
+    assert.deepEqual(await column('MATCH (:Kept)-[r:KEEPS]->() RETURN count(r)'), [1]);
   },
 
   async largeIndex() {

@@ -32,6 +32,18 @@ class CommandsTest(DriverTestCase):
                     GRAPHDB_PASSWORD="a password")
         self.drive("users")
 
+    def test_ids_clocks_and_schema_on_a_cluster_with_a_node_down(self):
+        cluster = self.with_bolt()
+        cluster.start()
+        self.bolt = cluster.nodes[0].bolt
+        for case in ("clocks", "wording"):
+            self.drive(case)
+        cluster.nodes[0].stop()
+        self.bolt = cluster.nodes[1].bolt
+        eventually("writes succeed", lambda: cluster.attempt("exec", "CREATE ()").returncode == 0)
+        for case in ("relationshipIds", "emptySchema"):
+            self.drive(case)
+
     def test_an_index_on_long_values_is_awaited_and_changes_no_result(self):
         self.start()
         self.drive("largeIndex")

@@ -133,7 +133,8 @@ class StatementsDrill {
         continue;
       }
       id = row.values(0).string_value();
-      const int64_t shown_ms = row.values(4).int_value();
+      const v1::TemporalValue& shown = row.values(4).temporal_value();
+      const int64_t shown_ms = shown.seconds() * 1000 + shown.nanos() / 1'000'000;
       const bool timely = shown_ms <= elapsed_ms + elapsed_ms / 16 &&
                           shown_ms >= elapsed_ms / 2 - kPromptly.milliseconds() / 3;
       const bool holds_memory = row.values(5).int_value() > 0;

@@ -106,6 +106,10 @@ void GraphClients::Note(const Session& session, const v1::BatchRequest& batch,
         const bool chosen = batch.ops(i).create_node().id() == 0;
         if (chosen && (lowest_choice_ == 0 || id < lowest_choice_)) lowest_choice_ = id;
       }
+      if (result.has_edge() && batch.ops(i).has_create_edge()) {
+        const uint64_t id = result.edge().id();
+        if (lowest_choice_ == 0 || id < lowest_choice_) lowest_choice_ = id;
+      }
     }
   }
 }

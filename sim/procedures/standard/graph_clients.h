@@ -55,7 +55,7 @@ class GraphClients {
   const SessionCounters& counters() const { return counters_; }
   // Outcomes that stayed unknown: the ledger is worth nothing where there is one.
   uint64_t unknown() const { return unknown_; }
-  // Of the node ids that the cluster chose; 0: none.
+  // Of the ids that the cluster chose; 0: none.
   uint64_t lowest_choice() const { return lowest_choice_; }
   // Every node id that was ever in use or asked for.
   std::vector<uint64_t> NodeIds() const { return batches_.NodeIds(); }

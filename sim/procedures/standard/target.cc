@@ -261,9 +261,9 @@ bool Target::CutOver() {
     if (storage::IsPlainId(id)) largest = std::max(largest, id);
   }
   if (clients.lowest_choice() == 0 || clients.lowest_choice() > largest) return true;
-  return database_.Check(Mismatch("restored-cluster", "the lowest node id that the cluster chose",
+  return database_.Check(Mismatch("restored-cluster", "the lowest id that the cluster chose",
                                   AtLeast(largest + 1),
-                                  absl::StrCat("node ", clients.lowest_choice())));
+                                  absl::StrCat("id ", clients.lowest_choice())));
 }
 
 bool Target::CheckRefusesImport(const MigrationFile& file) {
