@@ -1,4 +1,4 @@
-// apoc.create and apoc.merge: writes whose labels, types and keys are values.
+// apoc.create, apoc.merge and apoc.atomic: writes whose labels, types and keys are values.
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +24,8 @@ Task<absl::Status> YieldRows(ProcedureCall& call, txn::AsyncOr<Table> query) {
   for (DatumList& row : table.rows) GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
   co_return absl::OkStatus();
 }
+
+Datum MapOrEmpty(const Datum& map) { return map.is_null() ? Datum::Map(DatumMap()) : map; }
 
 constexpr char kAddLabels[] = "SET e:$($1)";
 constexpr char kRemoveLabels[] = "REMOVE e:$($1)";
@@ -58,16 +60,16 @@ constexpr absl::string_view kMergeTail = " ON CREATE SET e += $1 ON MATCH SET e 
 Task<absl::Status> MergeNode(ProcedureCall& call) {
   if (call[1].map().empty())
     co_return InvalidArgument(call.name(), "identProps needs at least one property");
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> labels, DynamicNames(call[0]));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> labels,
+                              DynamicNames(Datum::List(ItemsOf(call[0]))));
   std::string text = absl::StrCat("MERGE (e", TypeText(labels), KeysOf(call[1]), ")", kMergeTail);
   co_return co_await YieldRows(call, call.Query(std::move(text), call[1], call[2], call[3]));
 }
 
 Task<absl::Status> MergeRelationship(ProcedureCall& call) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> type, DynamicNames(call[1]));
-  const Datum none = Datum::Map(DatumMap());
-  const Datum identifying = call[2].is_null() ? none : call[2];
-  const Datum on_create = call[3].is_null() ? none : call[3];
+  const Datum identifying = MapOrEmpty(call[2]);
+  const Datum on_create = MapOrEmpty(call[3]);
   std::string text = absl::StrCat("WITH $3 AS a, $4 AS b MERGE (a)-[e", TypeText(type),
                                   KeysOf(identifying), "]->(b)", kMergeTail);
   co_return co_await YieldRows(
@@ -75,16 +77,17 @@ Task<absl::Status> MergeRelationship(ProcedureCall& call) {
 }
 
 Task<absl::Status> NewVirtualNode(ProcedureCall& call) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> labels, DynamicNames(call[0]));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(Datum node,
-                              VirtualNode(call.eval(), std::move(labels), call[1].map()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> labels,
+                              DynamicNames(Datum::List(ItemsOf(call[0]))));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      Datum node, VirtualNode(call.eval(), std::move(labels), MapOrEmpty(call[1]).map()));
   co_return call.Yield(DatumList(1, node));
 }
 
 Task<absl::Status> NewVirtualRelationship(ProcedureCall& call) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      Datum made,
-      VirtualRelationship(call.eval(), call[0], call[1].string(), call[2].map(), call[3]));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Datum made,
+                              VirtualRelationship(call.eval(), call[0], call[1].string(),
+                                                  MapOrEmpty(call[2]).map(), call[3]));
   co_return call.Yield(DatumList(1, made));
 }
 
@@ -94,15 +97,44 @@ Task<absl::Status> DeleteNodes(ProcedureCall& call) {
       call, call.Query("UNWIND $0 AS n WITH DISTINCT n DETACH DELETE n RETURN count(*)", nodes));
 }
 
+constexpr char kAtomicSum[] = "old + $2";
+constexpr char kAtomicDifference[] = "old - $2";
+constexpr char kAtomicText[] = "coalesce(toStringOrNull(old), old) || $2";
+
+template <const char* kValue>
+Task<absl::Status> UpdateProperty(ProcedureCall& call) {
+  std::string text = absl::StrCat("WITH $0 AS e WITH e, e[$1] AS old SET e[$1] = ", kValue,
+                                  " RETURN e, $1, old, e[$1]");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Table table,
+                              co_await call.Query(std::move(text), call[0], call[1], call[2]));
+  if (table.rows[0][2].is_null()) {
+    call.Warn({"ProcedurePropertyMissing", "A procedure has not found a property",
+               absl::StrCat(call.name(), " has changed nothing, because the property '",
+                            call[1].string(), "' is missing; give it a first value with SET")});
+  }
+  co_return call.Yield(std::move(table.rows[0]));
+}
+
+#define GRAPHDB_ATOMIC(name, argument, description, value)                                    \
+  {"apoc.atomic." name "(container :: NODE | RELATIONSHIP, propertyName :: STRING, " argument \
+   ", retryAttempts = 5 :: INTEGER) :: (container :: ANY, property :: STRING, oldValue :: "   \
+   "ANY, newValue :: ANY)",                                                                   \
+   ProcedureMode::kWrite, description, UpdateProperty<value>}
+
 constexpr BuiltinProcedure kApocCreateProcedures[] = {
+    GRAPHDB_ATOMIC("add", "number :: INTEGER | FLOAT", "Adds to a property.", kAtomicSum),
+    GRAPHDB_ATOMIC("concat", "string :: STRING", "Appends to a property.", kAtomicText),
+    GRAPHDB_ATOMIC("subtract", "number :: INTEGER | FLOAT", "Subtracts from a property.",
+                   kAtomicDifference),
     {"apoc.create.addLabels(nodes :: ANY, labels :: LIST<STRING>) :: (node :: NODE)",
      ProcedureMode::kWrite, "Adds labels to nodes, which may be given by their ids.",
      Change<true, kAddLabels, 2>},
-    {"apoc.create.node(labels :: LIST<STRING>, props :: MAP | NULL) :: (node :: NODE)",
-     ProcedureMode::kWrite, "Creates a node.", "CREATE (n:$($0)) SET n = $1 RETURN n"},
-    {"apoc.create.nodes(labels :: LIST<STRING>, props :: LIST<MAP>) :: (node :: NODE)",
+    {"apoc.create.node(labels :: LIST<STRING> | NULL, props :: MAP | NULL) :: (node :: NODE)",
+     ProcedureMode::kWrite, "Creates a node.",
+     "CREATE (n:$(coalesce($0, []))) SET n = $1 RETURN n"},
+    {"apoc.create.nodes(labels :: LIST<STRING> | NULL, props :: LIST<MAP>) :: (node :: NODE)",
      ProcedureMode::kWrite, "Creates a node for each map.",
-     "UNWIND $1 AS properties CREATE (n:$($0)) SET n = properties RETURN n"},
+     "UNWIND $1 AS properties CREATE (n:$(coalesce($0, []))) SET n = properties RETURN n"},
     {"apoc.create.relationship(from :: NODE, relType :: STRING, props :: MAP | NULL, to :: NODE) "
      ":: (rel :: RELATIONSHIP)",
      ProcedureMode::kWrite, "Creates a relationship.",
@@ -130,16 +162,18 @@ constexpr BuiltinProcedure kApocCreateProcedures[] = {
     {"apoc.create.uuids(count :: INTEGER) :: (row :: INTEGER, uuid :: STRING)",
      ProcedureMode::kRead, "Yields random UUIDs.",
      "UNWIND range(1, $0) AS row RETURN row - 1, randomUUID()"},
-    {"apoc.create.vNode(labels :: LIST<STRING>, props :: MAP) :: (node :: NODE)",
+    {"apoc.create.vNode(labels :: LIST<STRING> | NULL, props :: MAP | NULL) :: (node :: NODE)",
      ProcedureMode::kRead, "Yields a node that is not stored.", NewVirtualNode, kYieldsVirtual},
-    {"apoc.create.vRelationship(from :: NODE, relType :: STRING, props :: MAP, to :: NODE) :: (rel "
+    {"apoc.create.vRelationship(from :: NODE, relType :: STRING, props :: MAP | NULL, to :: NODE) "
+     ":: (rel "
      ":: RELATIONSHIP)",
      ProcedureMode::kRead, "Yields a relationship that is not stored.", NewVirtualRelationship,
      kYieldsVirtual},
-    {"apoc.merge.node(labels :: LIST<STRING>, identProps :: MAP, onCreateProps = {} :: MAP, "
+    {"apoc.merge.node(labels :: LIST<STRING> | NULL, identProps :: MAP, onCreateProps = {} :: MAP, "
      "onMatchProps = {} :: MAP) :: (node :: NODE)",
      ProcedureMode::kWrite, "As MERGE of a node.", MergeNode},
-    {"apoc.merge.node.eager(labels :: LIST<STRING>, identProps :: MAP, onCreateProps = {} :: MAP, "
+    {"apoc.merge.node.eager(labels :: LIST<STRING> | NULL, identProps :: MAP, onCreateProps = {} "
+     ":: MAP, "
      "onMatchProps = {} :: MAP) :: (node :: NODE)",
      ProcedureMode::kWrite, "The same as apoc.merge.node.", MergeNode},
     {"apoc.merge.relationship(startNode :: NODE, relType :: STRING, identProps :: MAP | NULL, "
@@ -154,6 +188,8 @@ constexpr BuiltinProcedure kApocCreateProcedures[] = {
      ProcedureMode::kWrite,
      "Deletes nodes with their relationships, all in the statement's transaction.", DeleteNodes},
 };
+
+#undef GRAPHDB_ATOMIC
 
 }  // namespace
 }  // namespace library

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/library/import_location.h"
 #include "core/cypher/library/json.h"
@@ -23,10 +24,18 @@ absl::Status Failure(const absl::Status& status) {
   return RuntimeError("ExternalResourceFailed", "LoadJson", std::string(status.message()));
 }
 
-// A list of maps yields these, and any other value is wrapped in a map.
+absl::Status Unreadable(const ProcedureCall& call, const absl::Status& status) {
+  if (Config(call.name(), call[2]).Flag("failOnError", true)) return Failure(status);
+  call.Warn({"JsonFileSkipped", "A file could not be read",
+             absl::StrCat(call.name(), " has yielded no rows: ", status.message())});
+  return absl::OkStatus();
+}
+
+// A list of maps yields these, and any other value is one row. Only `as_array` leaves it unwrapped.
 absl::Status YieldMaps(ProcedureCall& call, const Datum& value, bool as_array) {
   const DatumList items = ItemsOf(value);
   const auto is_map = [](const Datum& item) { return item.is_map(); };
+  if (as_array && !items.empty() && !items[0].is_map()) return call.Yield(DatumList(1, value));
   if (!as_array && !std::all_of(items.begin(), items.end(), is_map))
     return call.Yield({Datum::Map({{"result", value}})});
   for (const Datum& item : items) GRAPHDB_RETURN_IF_ERROR(call.Yield({item}));
@@ -43,7 +52,7 @@ Task<absl::Status> LoadJson(ProcedureCall& call) {
   auto file = call.options().csv_files->Request(*location, kFileBytesMax);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*file, call.options()));
   const absl::StatusOr<std::string> text = std::exchange(file, nullptr)->ReadText(kFileBytesMax);
-  if (!text.ok()) co_return Failure(text.status());
+  if (!text.ok()) co_return Unreadable(call, text.status());
   GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(text->size()));
   for (absl::string_view rest = absl::StripAsciiWhitespace(*text); !rest.empty();
        rest = absl::StripAsciiWhitespace(rest)) {
@@ -73,7 +82,8 @@ constexpr char kReadItems[] =
 constexpr char kCreateNodes[] =
     "UNWIND $0 AS item WITH item WHERE item.type = 'node' "
     "CREATE (n:$(coalesce(item.labels, []))) SET n = item.properties "
-    "SET n.neo4jImportId = CASE WHEN $1.cleanup THEN null ELSE item.id END "
+    "SET n[coalesce(toStringOrNull($1.importIdName), 'neo4jImportId')] = CASE WHEN "
+    "toBoolean($1.cleanup) THEN null ELSE item.id END "
     "RETURN count(*), apoc.map.fromPairs(collect([toString(item.id), n]))";
 constexpr char kCreateRelationships[] =
     "UNWIND $0 AS item WITH item WHERE item.type = 'relationship' "
@@ -96,17 +106,19 @@ constexpr BuiltinProcedure kApocLoadProcedures[] = {
      "relationships :: INTEGER)",
      ProcedureMode::kWrite,
      "Creates the graph of a file that apoc.export.json has written, in the statement's "
-     "transaction. Each node gets its old id as the property neo4jImportId, unless the config has "
-     "cleanup: true. Temporal values stay strings.",
+     "transaction. Each node gets its old id as the property neo4jImportId, or the importIdName of "
+     "the config, unless that has cleanup: true. Temporal values stay strings.",
      ImportJson, kReadsFiles},
     {"apoc.load.json(url :: STRING, path = \"\" :: STRING, config = {} :: MAP) :: (value :: MAP)",
      ProcedureMode::kRead,
      "Yields the maps of a JSON file that LOAD CSV may read, or those at a path such as $.items. "
-     "The file may hold several values, and at most 64 MiB.",
+     "The file may hold several values, and at most 64 MiB. With failOnError: false, a file that "
+     "cannot be read yields no rows.",
      LoadJson<false>, kReadsFiles},
     {"apoc.load.jsonArray(url :: STRING, path = \"\" :: STRING, config = {} :: MAP) :: (value :: "
      "ANY)",
-     ProcedureMode::kRead, "As apoc.load.json, but yields each item of a list, whatever its type.",
+     ProcedureMode::kRead,
+     "As apoc.load.json, but a value that is not a list of maps is yielded as it is.",
      LoadJson<true>, kReadsFiles},
 };
 

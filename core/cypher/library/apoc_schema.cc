@@ -31,8 +31,21 @@ txn::AsyncOr<std::vector<IndexInfo>> IndexesOf(ProcedureCall& call) {
   co_return indexes;
 }
 
+std::vector<std::string> SortedLabels(const IndexDefinition& index) {
+  std::vector<std::string> labels = index.labels();
+  std::sort(labels.begin(), labels.end());
+  return labels;
+}
+
+bool HasLabelIn(const IndexDefinition& index, const ValueSet& names) {
+  const std::vector<std::string> labels = index.labels();
+  return std::any_of(labels.begin(), labels.end(),
+                     [&names](const std::string& label) { return names.Contains(Text(label)); });
+}
+
 std::string NameOf(const IndexDefinition& index) {
-  return absl::StrCat(":", index.label, "(", absl::StrJoin(index.properties, ","), ")");
+  return absl::StrCat(":", absl::StrJoin(SortedLabels(index), ","), "(",
+                      absl::StrJoin(index.properties, ","), ")");
 }
 
 // From the columns of apoc.schema.nodes to those of apoc.schema.relationships.
@@ -49,9 +62,10 @@ Task<absl::Status> ListSchema(ProcedureCall& call) {
     const IndexDefinition& index = info.definition;
     const Datum label = Text(index.label);
     if (index.relationships != kOfRelationships) continue;
-    if (excluded.Contains(label) || (included.size() > 0 && !included.Contains(label))) continue;
+    if (HasLabelIn(index, excluded) || (included.size() > 0 && !HasLabelIn(index, included)))
+      continue;
     DatumList row = {Text(NameOf(index)),
-                     index.more_labels.empty() ? label : Texts(index.labels()),
+                     index.more_labels.empty() ? label : Texts(SortedLabels(index)),
                      Texts(index.properties),
                      Text(info.online ? "ONLINE" : "POPULATING"),
                      Text(IndexTypeOf(index)),
@@ -64,6 +78,8 @@ Task<absl::Status> ListSchema(ProcedureCall& call) {
     if (index.has_index()) GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(row));
     if (!index.is_constraint()) continue;
     row[kOfRelationships ? 1 : 4] = Text(ConstraintTypeOf(index));
+    row[3] = Text("");  // a constraint has no status and no progress
+    if (!kOfRelationships) row[6] = Datum::Float(0);
     GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
   }
   co_return absl::OkStatus();
@@ -89,6 +105,15 @@ DatumList AssertRow(const IndexDefinition& index, absl::string_view action) {
           Texts(index.properties), Datum::Boolean(index.unique), Text(action)};
 }
 
+// APOC would drop it, unless it is a vector index or has several labels.
+void WarnOfKeptDefinition(const ProcedureCall& call, const IndexDefinition& index) {
+  if (index.kind == graph::IndexKind::kVector || !index.more_labels.empty()) return;
+  call.Warn({"SchemaNotDropped", "An index or constraint was not dropped",
+             absl::StrCat(call.name(), " has kept ", QuoteIdentifier(index.name),
+                          ", because dropExisting applies only to range indexes and uniqueness "
+                          "constraints on nodes; use DROP INDEX or DROP CONSTRAINT")});
+}
+
 Task<absl::Status> Assert(ProcedureCall& call) {
   std::vector<IndexDefinition> wanted;
   GRAPHDB_CO_RETURN_IF_ERROR(AddDefinitions(call[1], true, wanted));
@@ -96,11 +121,13 @@ Task<absl::Status> Assert(ProcedureCall& call) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<IndexInfo> existing, co_await IndexesOf(call));
   SchemaCommands& schema = *call.options().schema;
   for (const IndexInfo& info : existing) {
-    if (!info.definition.is_basic()) continue;
+    if (!info.definition.is_basic()) {
+      if (call[2].boolean()) WarnOfKeptDefinition(call, info.definition);
+      continue;
+    }
     IndexDefinition unnamed = info.definition;
     unnamed.name.clear();
-    const bool kept = std::erase(wanted, unnamed) > 0;
-    if (!kept && !call[2].boolean()) continue;
+    const bool kept = std::erase(wanted, unnamed) > 0 || !call[2].boolean();
     if (!kept) {
       schema.NameNextChange("drop " + info.definition.name);
       GRAPHDB_CO_RETURN_IF_ERROR(

@@ -11,7 +11,7 @@ constexpr Part kParts[] = {DbProcedures,         FullTextProcedures,      Vector
                            ApocCreateProcedures, ApocCypherProcedures,    ApocLoadProcedures,
                            ApocMetaProcedures,   ApocPathProcedures,      ApocRefactorProcedures,
                            ApocSchemaProcedures, ApocStatementProcedures, ApocTreeProcedures,
-                           ApocUtilProcedures};
+                           ApocUtilProcedures,   ApocPeriodicProcedures,  ApocRenameProcedures};
 
 }  // namespace
 

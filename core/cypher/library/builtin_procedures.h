@@ -2,7 +2,8 @@
 // documentation and its body, and SHOW PROCEDURES and docs/reference/procedures.md come from it.
 //
 // A new procedure is a row in library/*.cc. Its body is a statement in Cypher, or a coroutine that
-// may run such statements (procedure_call.h).
+// may run such statements (procedure_call.h). The options that it obeys are in
+// procedure_options.cc.
 //
 // Pure functions; thread-safe.
 #pragma once

@@ -5,9 +5,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/procedure_call.h"
@@ -16,6 +18,7 @@
 #include "core/cypher/library/survey.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/error.h"
+#include "core/graph/schema_rules.h"
 
 namespace graphdb::cypher {
 namespace library {
@@ -44,6 +47,20 @@ Task<absl::Status> Await(ProcedureCall& call) {
   co_return co_await call.options().schema->Await(std::move(name), timeout);
 }
 
+DatumMap VisualizedLabel(const ProcedureCall& call, const std::string& label) {
+  std::vector<std::string> indexes;
+  std::vector<std::string> constraints;
+  for (const graph::IndexDefinition& index : OnlineDefinitions(call)) {
+    if (index.relationships || index.label != label || !index.more_labels.empty()) continue;
+    if (index.is_constraint()) {
+      constraints.push_back(graph::Describe(index));
+    } else {
+      indexes.push_back(absl::StrJoin(index.properties, ","));
+    }
+  }
+  return {{"name", Text(label)}, {"indexes", Texts(indexes)}, {"constraints", Texts(constraints)}};
+}
+
 Task<absl::Status> Visualize(ProcedureCall& call) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ProcedureCall::Table labels,
                               co_await call.Query("CALL db.labels()"));
@@ -55,8 +72,7 @@ Task<absl::Status> Visualize(ProcedureCall& call) {
   DatumMap by_label;
   DatumList nodes;
   for (const DatumList& row : labels.rows) {
-    const DatumMap properties = {
-        {"name", row[0]}, {"indexes", Datum::List({})}, {"constraints", Datum::List({})}};
+    const DatumMap properties = VisualizedLabel(call, row[0].string());
     GRAPHDB_CO_ASSIGN_OR_RETURN(by_label[row[0].string()],
                                 VirtualNode(call.eval(), {row[0].string()}, properties));
     nodes.push_back(by_label[row[0].string()]);
@@ -77,7 +93,7 @@ Task<absl::Status> TypeProperties(ProcedureCall& call) {
   for (const auto& [owner, shape] : shapes) {
     DatumList head = {Text(TypeText(owner))};
     if (kOfNodes) head.push_back(Texts(owner));
-    for (DatumList& row : PropertyRows(head, shape, /*with_counts=*/false))
+    for (DatumList& row : PropertyRows(head, shape))
       GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(std::move(row)));
   }
   co_return absl::OkStatus();

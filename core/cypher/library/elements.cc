@@ -1,5 +1,6 @@
 #include "core/cypher/library/elements.h"
 
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -11,7 +12,7 @@ namespace graphdb::cypher::library {
 namespace {
 
 txn::AsyncOr<Datum> ElementsNamed(ProcedureCall& call, Datum argument, Datum::Kind kind) {
-  DatumList elements;
+  DatumList items;
   DatumList ids;
   for (const Datum& item : ItemsOf(argument)) {
     if (item.is_null()) continue;
@@ -20,16 +21,31 @@ txn::AsyncOr<Datum> ElementsNamed(ProcedureCall& call, Datum argument, Datum::Ki
                                                           ", its id or a list of these, but got ",
                                                           WithArticle(item.kind())));
     }
-    (item.kind() == kind ? elements : ids).push_back(item);
+    items.push_back(item);
+    if (item.kind() != kind) ids.push_back(item);
   }
-  if (ids.empty()) co_return Datum::List(std::move(elements));
+  if (ids.empty()) co_return Datum::List(std::move(items));
   const char* const text =
       kind == Datum::Kind::kNode
-          ? "UNWIND toIntegerList($0) AS id MATCH (n) WHERE id(n) = id RETURN n"
-          : "WITH toIntegerList($0) AS ids MATCH ()-[r]->() WHERE id(r) IN ids RETURN r";
+          ? "UNWIND $0 AS id MATCH (n) WHERE id(n) = id RETURN id, n"
+          : "WITH $0 AS ids MATCH ()-[r]->() WHERE id(r) IN ids RETURN id(r), r";
+  const Datum given = Datum::List(std::move(ids));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ProcedureCall::Table numbers,
+                              co_await call.Query("RETURN toIntegerList($0)", given));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ProcedureCall::Table found,
-                              co_await call.Query(text, Datum::List(std::move(ids))));
-  for (const DatumList& row : found.rows) elements.push_back(row[0]);
+                              co_await call.Query(text, numbers.rows[0][0]));
+  std::map<int64_t, Datum> by_id;
+  for (const DatumList& row : found.rows) by_id[row[0].integer()] = row[1];
+  DatumList elements;
+  size_t next = 0;
+  for (const Datum& item : items) {
+    if (item.kind() == kind) {
+      elements.push_back(item);
+      continue;
+    }
+    const Datum& id = numbers.rows[0][0].list()[next++];
+    if (id.is_integer() && by_id.contains(id.integer())) elements.push_back(by_id[id.integer()]);
+  }
   co_return Datum::List(std::move(elements));
 }
 

@@ -1,5 +1,5 @@
 // The nodes or relationships that an argument of APOC names: an element, its id as an integer or a
-// string, or a list of these. Nulls and unknown ids are left out.
+// string, or a list of these. They keep their order. Nulls and unknown ids are left out.
 //
 // One thread at a time.
 #pragma once

@@ -8,8 +8,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,11 +25,22 @@ class ProcedureCall {
   struct Table {
     std::vector<std::string> columns;
     std::vector<DatumList> rows;
+
+    // Each row as a map by column.
+    DatumList Maps() && {
+      DatumList maps;
+      for (DatumList& row : rows) {
+        DatumMap map;
+        for (size_t i = 0; i < columns.size(); ++i) map[columns[i]] = std::move(row[i]);
+        maps.push_back(Datum::Map(std::move(map)));
+      }
+      return maps;
+    }
   };
   struct Outcome {
     absl::Status error;  // if it is not OK, the transaction has had no effect
     Counters counters;
-    DatumList first_row;
+    int64_t sum = 0;  // of the integers in the first column
   };
   using TakeRows = std::function<Task<absl::Status>(Table)>;
 
@@ -63,7 +76,17 @@ class ProcedureCall {
                                        TakeRows take) = 0;
   // Runs a statement in a transaction of its own, and commits that. Within an explicit transaction
   // it becomes a part of that one instead, and its error is the result.
-  virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters) = 0;
+  // The statement runs once for each map in `runs`, whose entries are further parameters.
+  virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs) = 0;
+
+  void Warn(Notification notification) const {
+    if (options().notify) options().notify(std::move(notification));
+  }
+  // Monotonic nanoseconds, and the whole seconds that have passed since such a time.
+  int64_t Now() const { return options().clock ? options().clock() : 0; }
+  Datum SecondsSince(int64_t begun) const {
+    return Datum::Integer((Now() - begun) / graph::kNanosPerSecond);
+  }
 
   // GCC 12 cannot compile a braced list inside co_await.
   template <typename... Values>

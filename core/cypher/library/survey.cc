@@ -13,37 +13,11 @@ namespace {
 using Table = ProcedureCall::Table;
 
 constexpr int64_t kSampleNodes = 1'000;
-constexpr int64_t kRelationshipsPerSampleNode = 100;
 
-uint64_t CountIn(const DatumList& row) { return static_cast<uint64_t>(row.back().integer()); }
-
-// The names that a config includes and excludes.
-class NameFilter {
- public:
-  NameFilter(const Config& config, absl::string_view what)
-      : included_(ItemsOf(config.Get(absl::StrCat("include", what)))),
-        excluded_(ItemsOf(config.Get(absl::StrCat("exclude", what)))) {}
-
-  bool Allows(const Datum& name) const {
-    return !excluded_.Contains(name) && (included_.size() == 0 || included_.Contains(name));
-  }
-
- private:
-  ValueSet included_;
-  ValueSet excluded_;
-};
-
-// A row has a type, the labels of the end node, a shape and a count.
-void AddLinks(const std::string& label, const Table& found, const Config& config, Sample& sample) {
-  const NameFilter labels(config, "Labels");
-  const NameFilter types(config, "Rels");
-  for (const DatumList& row : found.rows) {
-    if (!types.Allows(row[0])) continue;
-    sample.relationships[row[0].string()].Add(row[2], CountIn(row));
-    for (const Datum& end : row[1].list()) {
-      if (labels.Allows(end)) sample.links[{label, row[0].string(), end.string()}] += CountIn(row);
-    }
-  }
+// An option has the name `key`, or the older name `alias`.
+DatumList NamesInOption(const Config& config, absl::string_view key, absl::string_view alias) {
+  const DatumList names = ItemsOf(config.Get(alias));
+  return names.empty() ? ItemsOf(config.Get(key)) : names;
 }
 
 }  // namespace
@@ -87,13 +61,12 @@ std::string TypeText(const std::vector<std::string>& owner) {
   return text;
 }
 
-std::vector<DatumList> PropertyRows(const DatumList& head, const Shape& shape, bool with_counts) {
+std::vector<DatumList> PropertyRows(const DatumList& head, const Shape& shape) {
   std::vector<DatumList> rows;
   const auto add = [&](Datum name, Datum types, uint64_t elements) {
     DatumList& row = rows.emplace_back(head);
     row.insert(row.end(),
                {std::move(name), std::move(types), Datum::Boolean(elements == shape.elements)});
-    if (with_counts) row.insert(row.end(), {Count(elements), Count(shape.elements)});
   };
   for (const auto& [key, property] : shape.properties)
     add(Text(key), Texts(property.stored_types), property.elements);
@@ -101,34 +74,30 @@ std::vector<DatumList> PropertyRows(const DatumList& head, const Shape& shape, b
   return rows;
 }
 
-txn::AsyncOr<Sample> ReadSample(ProcedureCall& call, const Datum& config) {
-  Config options(call.name(), config);
-  const int64_t nodes = options.Integer("sample", kSampleNodes);
-  GRAPHDB_CO_RETURN_IF_ERROR(options.status());
-  const bool all = nodes <= 0 || nodes > INT64_MAX / kRelationshipsPerSampleNode;
-  const Datum nodes_max = Datum::Integer(all ? INT64_MAX : nodes);
-  const Datum relationships_max =
-      Datum::Integer(all ? INT64_MAX : nodes * kRelationshipsPerSampleNode);
-  Sample sample;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(sample.labels, co_await CountByName(call, /*of_nodes=*/true));
-  const NameFilter labels(options, "Labels");
-  std::erase_if(sample.labels,
-                [&labels](const auto& entry) { return !labels.Allows(Text(entry.first)); });
-  for (const auto& [label, count] : sample.labels) {
-    const std::string some =
-        absl::StrCat("MATCH (n:", QuoteIdentifier(label), ") WITH n LIMIT $0 ");
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        const Table shapes,
-        co_await call.Query(some + "RETURN graphdb.shape(n), count(*)", nodes_max));
-    for (const DatumList& row : shapes.rows) sample.nodes[label].Add(row[0], CountIn(row));
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        const Table links,
-        co_await call.Query(some + "MATCH (n)-[r]->(m) WITH r, m LIMIT $1 RETURN type(r), "
-                                   "labels(m), graphdb.shape(r), count(*)",
-                            nodes_max, relationships_max));
-    AddLinks(label, links, options, sample);
-  }
-  co_return sample;
+absl::Span<const graph::IndexDefinition> OnlineDefinitions(const ProcedureCall& call) {
+  if (call.options().catalog == nullptr) return {};
+  return call.options().catalog->indexes;
+}
+
+txn::AsyncOr<SurveyScope> ReadScope(ProcedureCall& call) {
+  Config config(call.name(), call[0]);
+  const int64_t nodes = config.Integer("sample", kSampleNodes);
+  GRAPHDB_CO_RETURN_IF_ERROR(config.status());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Counts counts, co_await CountByName(call, /*of_nodes=*/true));
+  NameFilter labels(NamesInOption(config, "includeLabels", "labels"),
+                    NamesInOption(config, "excludeLabels", "excludes"));
+  NameFilter types(NamesInOption(config, "includeRels", "rels"),
+                   ItemsOf(config.Get("excludeRels")));
+  std::erase_if(counts, [&labels](const auto& entry) { return !labels.Allows(Text(entry.first)); });
+  co_return SurveyScope{std::move(labels), std::move(types), nodes <= 0 ? INT64_MAX : nodes,
+                        std::move(counts)};
+}
+
+txn::AsyncOr<Table> QuerySample(ProcedureCall& call, const SurveyScope& scope,
+                                const std::string& label, absl::string_view clauses) {
+  return call.Query(
+      absl::StrCat("MATCH (n:", QuoteIdentifier(label), ") WITH n LIMIT $0 ", clauses),
+      Datum::Integer(scope.nodes_max));
 }
 
 }  // namespace graphdb::cypher::library

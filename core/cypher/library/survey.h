@@ -7,10 +7,12 @@
 #include <map>
 #include <set>
 #include <string>
-#include <tuple>
 #include <vector>
 
+#include "absl/types/span.h"
 #include "core/cypher/library/procedure_call.h"
+#include "core/cypher/library/values.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::cypher::library {
 
@@ -39,21 +41,45 @@ txn::AsyncOr<Counts> CountByName(ProcedureCall& call, bool of_nodes);
 
 // For example :`A`:`B`.
 std::string TypeText(const std::vector<std::string>& owner);
-// For each property, or once with nulls if there is none: `head`, the name, the types, whether all
-// elements have it, and `with_counts` how many have it and how many there are.
-std::vector<DatumList> PropertyRows(const DatumList& head, const Shape& shape, bool with_counts);
+// For each property, or once with nulls if there is none: `head`, the name, the types, and whether
+// all elements have it.
+std::vector<DatumList> PropertyRows(const DatumList& head, const Shape& shape);
 
-// Some nodes of each label, and their outgoing relationships.
-struct Sample {
-  using Link = std::tuple<std::string, std::string, std::string>;  // label, type, label
+// The indexes and constraints that are in force.
+absl::Span<const graph::IndexDefinition> OnlineDefinitions(const ProcedureCall& call);
 
-  Counts labels;  // of all nodes
-  std::map<std::string, Shape> nodes;
-  std::map<std::string, Shape> relationships;
-  std::map<Link, uint64_t> links;
+// The names that a config of apoc.meta includes and excludes.
+class NameFilter {
+ public:
+  NameFilter(const DatumList& included, const DatumList& excluded)
+      : included_(included), excluded_(excluded) {}
+
+  bool Allows(const Datum& name) const {
+    return !excluded_.Contains(name) && (included_.size() == 0 || included_.Contains(name));
+  }
+  bool allows_all() const { return included_.size() == 0 && excluded_.size() == 0; }
+
+ private:
+  ValueSet included_;
+  ValueSet excluded_;
 };
 
-// `config` is the argument of a procedure in apoc.meta.
-txn::AsyncOr<Sample> ReadSample(ProcedureCall& call, const Datum& config);
+// The part of the graph that a procedure of apoc.meta is asked about.
+struct SurveyScope {
+  NameFilter labels;
+  NameFilter types;
+  int64_t nodes_max = 0;  // of each label
+  Counts label_counts;    // of all nodes, for the labels that are allowed
+};
+
+// The first argument is the config.
+txn::AsyncOr<SurveyScope> ReadScope(ProcedureCall& call);
+// Runs `clauses` on a sample of the nodes `n` that have the label.
+txn::AsyncOr<ProcedureCall::Table> QuerySample(ProcedureCall& call, const SurveyScope& scope,
+                                               const std::string& label, absl::string_view clauses);
+// The count in the last column.
+inline uint64_t CountIn(const DatumList& row) {
+  return static_cast<uint64_t>(row.back().integer());
+}
 
 }  // namespace graphdb::cypher::library

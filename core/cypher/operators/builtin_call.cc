@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cypher/expression/arguments.h"
+#include "core/cypher/library/procedure_options.h"
 #include "core/cypher/operators/batch_conflict.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/runtime/operator.h"
@@ -51,6 +52,10 @@ Task<absl::Status> ForEachResult(ExecutionContext& context, const Plan& plan,
 
 Task<absl::Status> Ready(absl::Status status) { co_return status; }
 
+void AddParameters(const Datum& more, DatumMap& parameters) {
+  for (const auto& [key, value] : more.map()) parameters[key] = value;
+}
+
 // The user has not written the text, so the error gets the position of the call.
 absl::Status WithoutPosition(const absl::Status& status) {
   std::optional<Error> error = ErrorOf(status);
@@ -88,6 +93,7 @@ txn::AsyncOr<std::vector<DatumList>> BuiltinCall::Call(DatumList arguments) {
   arguments_ = std::move(arguments);
   arguments_.resize(procedure_.signature.count);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, 1, [this](size_t) { return Bind(); }));
+  WarnOfIgnoredOptions(*this, procedure_.signature);
   Task<absl::Status> body = procedure_.body != nullptr ? procedure_.body(*this) : RunQuery();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await std::move(body));
   co_return std::exchange(results_, {});
@@ -117,9 +123,6 @@ absl::Status BuiltinCall::CheckAllowed(const Plan& plan, Author author) const {
     return refuse("has a command or asks about the server");
   if (plan.is_write() && !procedure_.writes()) return refuse("writes");
   if (plan.reads_files() && !procedure_.writes()) return refuse("reads files");
-  if (plan.makes_elements() && (context_.writes() || procedure_.writes())) {
-    return refuse("makes virtual nodes or relationships, because the calling statement writes");
-  }
   return absl::OkStatus();
 }
 
@@ -198,7 +201,7 @@ Task<absl::Status> BuiltinCall::ReadGiven(std::string text, DatumMap parameters,
 
 // Runs again after a conflict.
 Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, const Plan& plan,
-                                        DatumMap parameters, Outcome* outcome) {
+                                        DatumMap parameters, DatumList runs, Outcome* outcome) {
   ExecuteOptions own = options();
   own.nesting = context_.nesting();
   if (own.hold_memory) {
@@ -209,16 +212,24 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
   ExecutionContext inner(transaction, parameters, true, std::move(own));
   Rebinder rebinder(inner);
   for (const auto& [key, value] : parameters) (void)rebinder.Rebind(value);
+  for (const Datum& run : runs) (void)rebinder.Rebind(run);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await rebinder.Read());
   for (auto& [key, value] : parameters) {
     if (rebinder.found_elements()) value = rebinder.Rebind(value);
   }
-  outcome->first_row.clear();
+  outcome->sum = 0;
   const auto keep = [outcome](DatumList row) {
-    if (outcome->first_row.empty()) outcome->first_row = std::move(row);
+    if (row[0].is_integer() &&
+        __builtin_add_overflow(outcome->sum, row[0].integer(), &outcome->sum))
+      outcome->sum = row[0].integer() < 0 ? INT64_MIN : INT64_MAX;
     return Ready(absl::OkStatus());
   };
-  absl::Status status = co_await ForEachResult(inner, plan, parameters, keep);
+  absl::Status status;
+  for (size_t i = 0; i < runs.size() && status.ok(); ++i) {
+    AddParameters(rebinder.Rebind(runs[i]), parameters);
+    status = co_await ForEachResult(inner, plan, parameters, keep);
+    if (status.ok()) status = co_await inner.Work(1);
+  }
   outcome->counters = inner.counters;
   status.Update(inner.CheckDangling());
   if (status.ok() && options().run_transactions && BatchLosesConflict()) {
@@ -227,13 +238,15 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
   co_return RenderError(status, plan.text());
 }
 
-txn::AsyncOr<ProcedureCall::Outcome> BuiltinCall::RunApart(std::string text, DatumMap parameters) {
+txn::AsyncOr<ProcedureCall::Outcome> BuiltinCall::RunApart(std::string text, DatumMap parameters,
+                                                           DatumList runs) {
+  if (!runs.empty()) AddParameters(runs[0], parameters);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PlanRef plan,
                               co_await PlanOf(text, parameters, Author::kCaller));
   Outcome outcome;
   std::vector<InnerBody> bodies;
   bodies.emplace_back([&](txn::GraphTransaction& transaction) {
-    return Attempt(transaction, *plan, parameters, &outcome);
+    return Attempt(transaction, *plan, parameters, runs, &outcome);
   });
   if (options().run_transactions) {
     const std::vector<absl::Status> statuses =

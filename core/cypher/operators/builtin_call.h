@@ -37,7 +37,7 @@ class BuiltinCall final : public ProcedureCall {
   txn::AsyncOr<Table> RunGiven(std::string text, DatumMap parameters) override;
   Task<absl::Status> ReadGiven(std::string text, DatumMap parameters, size_t rows_max,
                                TakeRows take) override;
-  txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters) override;
+  txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs) override;
 
  private:
   enum class Author : uint8_t { kProcedure, kCaller };
@@ -49,7 +49,7 @@ class BuiltinCall final : public ProcedureCall {
   absl::Status CheckAllowed(const Plan& plan, Author author) const;
   txn::AsyncOr<Table> Collect(PlanRef plan, const DatumMap& parameters);
   Task<absl::Status> Attempt(txn::GraphTransaction& transaction, const Plan& plan,
-                             DatumMap parameters, Outcome* outcome);
+                             DatumMap parameters, DatumList runs, Outcome* outcome);
 
   ExecutionContext& context_;
   const BuiltinProcedure& procedure_;
