@@ -119,7 +119,6 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->changes_schema_ = analysis.changes_schema;
   plan->needs_admin_ = analysis.needs_admin;
   plan->calls_builtin_ = analysis.calls_builtin;
-  plan->makes_elements_ = analysis.makes_elements;
   plan->uses_graph_ = analysis.uses_graph;
   plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {

@@ -105,7 +105,6 @@ class Plan {
   bool Exceeds(const image::GraphImage& image) const;
   // It calls a built-in procedure, which plans statements of its own (ExecuteOptions::catalog).
   bool calls_builtin() const { return calls_builtin_; }
-  bool makes_elements() const { return makes_elements_; }  // that are not in the graph
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   // One line per operator, the result first, inputs indented.
@@ -131,7 +130,6 @@ class Plan {
   bool uses_graph_ = false;
   bool is_repeatable_ = false;
   bool calls_builtin_ = false;
-  bool makes_elements_ = false;
   bool may_use_image_ = false;
   bool covers_other_plans_ = false;
   bool may_end_early_ = false;

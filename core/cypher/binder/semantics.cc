@@ -26,11 +26,6 @@ absl::StatusOr<Analysis> Analyzer::Run() {
     return SyntaxError("InvalidClauseComposition", *update_outside_batches_at_,
                        "a statement with CALL { } IN TRANSACTIONS can write only inside it");
   }
-  if (analysis_.writes && virtual_elements_at_.has_value()) {
-    return SyntaxError("InvalidClauseComposition", *virtual_elements_at_,
-                       "a statement that writes cannot make virtual nodes or relationships");
-  }
-  analysis_.makes_elements = virtual_elements_at_.has_value();
   if (analysis_.writes || analysis_.reads_files) analysis_.uses_graph = true;
   if (analysis_.is_system || statement_.explain)
     analysis_.is_repeatable = analysis_.reads_repeat = false;

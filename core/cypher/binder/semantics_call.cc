@@ -113,7 +113,7 @@ absl::Status Analyzer::NoteEffects(const CallClause& call, const BuiltinProcedur
   if (!procedure.Has(kRepeatable)) analysis_.is_repeatable = false;
   if (procedure.Has(kAsksServer)) analysis_.is_system = true;
   if (procedure.Has(kReadsFiles)) analysis_.reads_files = true;
-  if (procedure.Has(kYieldsVirtual)) virtual_elements_at_ = call.begin;
+  if (procedure.Has(kYieldsVirtual)) analysis_.makes_elements = true;
   if (procedure.mode == ProcedureMode::kSchema) {
     analysis_.changes_schema = true;
     if (!call.stands_alone && clause_number_ > 1) {

@@ -326,7 +326,7 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
         "UnexpectedSyntax", expr.begin,
         absl::StrCat("DISTINCT is for aggregating functions, ", expr.name, "() is none"));
   }
-  if (spec.makes_elements) virtual_elements_at_ = expr.begin;
+  if (spec.makes_elements) analysis_.makes_elements = true;
   if (inside_aggregate_ && spec.random && !spec.binds) {
     return SyntaxError("NonConstantExpression", expr.begin,
                        absl::StrCat(expr.name, "() can't be aggregated"));

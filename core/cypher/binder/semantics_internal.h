@@ -169,7 +169,6 @@ class Analyzer {
   bool in_batches_ = false;                      // of CALL { } IN TRANSACTIONS
   std::set<std::string>* used_names_ = nullptr;  // if set, Use adds to it
   std::optional<uint32_t> update_outside_batches_at_;
-  std::optional<uint32_t> virtual_elements_at_;
   uint32_t matched_nodes_ = 0;
   bool aggregates_allowed_ = false;
   bool inside_aggregate_ = false;

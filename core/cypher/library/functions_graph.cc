@@ -66,12 +66,16 @@ Result Relationships(EvalContext&, const Datum* args, size_t) {
 
 Result StartNode(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_relationship()) return BadArgument("startNode()", args[0]);
+  if (const auto& ends = args[0].relationship()->virtual_ends; ends && ends->first->is_virtual)
+    return Datum::Node(ends->first);
   const ElementId id = args[0].relationship()->relationship.start;
   return Datum::Node(context.unfetched(context.owner, id));
 }
 
 Result EndNode(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_relationship()) return BadArgument("endNode()", args[0]);
+  if (const auto& ends = args[0].relationship()->virtual_ends; ends && ends->second->is_virtual)
+    return Datum::Node(ends->second);
   const ElementId id = args[0].relationship()->relationship.end;
   return Datum::Node(context.unfetched(context.owner, id));
 }

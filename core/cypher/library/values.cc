@@ -131,6 +131,7 @@ absl::StatusOr<Datum> VirtualNode(EvalContext& context, std::vector<std::string>
   labels.erase(std::unique(labels.begin(), labels.end()), labels.end());
   record->node = {ElementId(0 - ++context.virtual_elements), std::move(labels), {}};
   GRAPHDB_ASSIGN_OR_RETURN(record->node.properties, StoredForm(properties));
+  record->is_virtual = true;
   return Datum::Node(std::move(record));
 }
 
@@ -144,6 +145,7 @@ absl::StatusOr<Datum> VirtualRelationship(EvalContext& context, const Datum& sta
                           end.node()->node.id,
                           {}};
   GRAPHDB_ASSIGN_OR_RETURN(record->relationship.properties, StoredForm(properties));
+  record->virtual_ends = std::make_shared<std::pair<NodeRef, NodeRef>>(start.node(), end.node());
   return Datum::Relationship(std::move(record));
 }
 

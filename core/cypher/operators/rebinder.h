@@ -21,6 +21,7 @@ class Rebinder {
   // A relationship is right only after Read, so call this before and after it.
   // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
   Datum Rebind(const Datum& value) {
+    if (value.is_virtual()) return value;
     if (value.is_node()) return Datum::Node(Of(value.node()));
     if (value.is_relationship()) return Datum::Relationship(Of(value.relationship()));
     if (value.is_path()) {

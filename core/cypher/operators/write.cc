@@ -101,6 +101,7 @@ class Delete : public EagerOperator {
 
  private:
   absl::Status Collect(const Datum& value) {
+    if (value.is_virtual()) return absl::OkStatus();
     switch (value.kind()) {
       case Datum::Kind::kNull:
         return absl::OkStatus();

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -140,6 +141,12 @@ Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i,
   NodeRef end = row[path.nodes[i + 1].slot].node();
   if (pattern.direction == PatternDirection::kLeft) std::swap(start, end);
   if (start->deleted || end->deleted) co_return WithOffset(DeletedError("node"), pattern.begin);
+  if (start->is_virtual || end->is_virtual) {
+    co_return RuntimeError("SemanticError", "MissingNode",
+                           "a relationship cannot be stored at a virtual node; create the node, or "
+                           "use apoc.create.vRelationship",
+                           pattern.begin);
+  }
   graph::Relationship relationship;
   if (pattern.dynamic_type != nullptr) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.type, co_await OneName(*pattern.dynamic_type, row));
@@ -242,15 +249,19 @@ Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, 
   if (target.is_null()) co_return absl::OkStatus();
   context_.WantAll(target);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
+  const absl::Cleanup counts_only_stored = [this, &target, before = context_.counters] {
+    if (target.is_virtual()) context_.counters = before;
+  };
   graph::PropertyMap* properties = nullptr;
   if (target.is_node()) {
     if (target.node()->deleted) co_return DeletedError("node");
     properties = &target.node()->node.properties;
-    dirty_nodes_[target.node()->node.id] = target.node();
+    if (!target.is_virtual()) dirty_nodes_[target.node()->node.id] = target.node();
   } else if (target.is_relationship() && item.kind != SetItem::Kind::kLabels) {
     if (target.relationship()->deleted) co_return DeletedError("relationship");
     properties = &target.relationship()->relationship.properties;
-    dirty_relationships_[target.relationship()->relationship.id] = target.relationship();
+    if (!target.is_virtual())
+      dirty_relationships_[target.relationship()->relationship.id] = target.relationship();
   } else {
     co_return RuntimeError(
         "TypeError", "InvalidArgumentType",

@@ -35,11 +35,15 @@ struct NodeRecord {
   bool wanted_whole = false;
   std::string stored = {};
   uint32_t number = UINT32_MAX;  // in the statement's image of the graph, if it is known
+  bool is_virtual = false;       // it exists only in its statement, and no write stores it
 };
 
 struct RelationshipRecord {
   graph::Relationship relationship;
   bool deleted = false;
+  // Set exactly if it is virtual, like such a node.
+  std::shared_ptr<const std::pair<std::shared_ptr<NodeRecord>, std::shared_ptr<NodeRecord>>>
+      virtual_ends = nullptr;
 };
 
 using NodeRef = std::shared_ptr<NodeRecord>;
@@ -103,6 +107,10 @@ class Datum {
   bool is_map() const { return kind() == Kind::kMap; }
   bool is_node() const { return kind() == Kind::kNode; }
   bool is_relationship() const { return kind() == Kind::kRelationship; }
+  bool is_virtual() const {
+    return is_node() ? node()->is_virtual
+                     : is_relationship() && relationship()->virtual_ends != nullptr;
+  }
   bool is_path() const { return kind() == Kind::kPath; }
   bool is_temporal() const { return kind() == Kind::kTemporal; }
   bool is_duration() const { return is_temporal() && temporal().is_duration(); }

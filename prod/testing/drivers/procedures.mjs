@@ -63,6 +63,15 @@ await run({
     assert.equal(await count(driver, 'Draft'), 0n);
   },
 
+  async options() {
+    const driver = connect();
+    const warnings = async (config) => (await driver.executeQuery(
+      `CALL apoc.meta.data($config) YIELD label RETURN count(*)`, { config }))
+      .summary.notifications.map((one) => one.description);
+    assert.deepEqual(await warnings({ sample: 10 }), []);
+    assert.match((await warnings({ samples: 10 })).join(), /apoc.meta.data ignores the option 'samples'/);
+  },
+
   async schema() {
     const driver = connect();
     await valueOf(driver, `CALL apoc.schema.assert({Page: ['number', 'uses']}, {Book: ['isbn']}, true)`);

@@ -20,7 +20,7 @@ class ProceduresTest(DriverTestCase):
         cluster.cli("exec", "CREATE CONSTRAINT FOR (t:Tag) REQUIRE t.name IS UNIQUE")
         cluster.nodes[2].kill()
         cluster.cli("exec", "CREATE (:Marker)")
-        for case in ("merges", "batches", "transactions", "schema"):
+        for case in ("merges", "batches", "transactions", "options", "schema"):
             self.drive(case, *cluster.nodes[:2])
 
     def test_roles_budgets_and_timeouts(self):
