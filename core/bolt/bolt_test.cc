@@ -178,6 +178,22 @@ TEST(RoutingTest, ANodeThatIsCutOffGivesNoTable) {
   EXPECT_THAT(RoutesOf(status, "").addresses, ::testing::IsEmpty());
 }
 
+TEST(FailureTest, AFailedAssertionEndsWithTheTextOfTheApplication) {
+  const std::string head =
+      "line 1, column 6: f failed. Caused by: java.lang.RuntimeException: a\nb";
+  const std::string tail = " (ProcedureError: ProcedureCallFailed)\nCALL f()\n     ^";
+  v1::ErrorInfo error;
+  error.set_error_type("ProcedureError");
+  error.set_error_detail("ProcedureCallFailed");
+  error.set_message(head + tail);
+  EXPECT_EQ(FailureOf(error).message, head);
+  error.set_reason(v1::PARTIALLY_APPLIED);
+  EXPECT_EQ(FailureOf(error).message,
+            "Earlier transactions of the statement may have committed.\n" + head);
+  error.set_message("line 1, column 6: no such index" + tail);
+  EXPECT_EQ(FailureOf(error).message, error.message());
+}
+
 TEST(FailureTest, OnlyErrorsWithoutAnEffectAreTransient) {
   for (int number = v1::ErrorReason_MIN; number <= v1::ErrorReason_MAX; ++number) {
     v1::ErrorInfo error;

@@ -133,11 +133,26 @@ Code CodeOf(const v1::ErrorInfo& error) {
   return fault ? kUnknown : kSemantic;
 }
 
+// The message of apoc.util.validate must end with the application's own text, because libraries
+// pass on all that follows its beginning. So it loses the error's type and the excerpt.
+std::string FailureMessage(const v1::ErrorInfo& error) {
+  constexpr absl::string_view kBeforeText = "Caused by: java.lang.RuntimeException: ";
+  constexpr absl::string_view kAfterText = " (ProcedureError: ProcedureCallFailed)\n";
+  const absl::string_view message = error.message();
+  const absl::string_view head = message.substr(0, message.rfind(kAfterText));
+  if (error.error_detail() != "ProcedureCallFailed" || !absl::StrContains(head, kBeforeText)) {
+    return error.message();
+  }
+  const bool partial = error.reason() == v1::PARTIALLY_APPLIED && head.size() < message.size();
+  return absl::StrCat(partial ? "Earlier transactions of the statement may have committed.\n" : "",
+                      head);
+}
+
 }  // namespace
 
 Failure FailureOf(const v1::ErrorInfo& error) {
   const Code code = CodeOf(error);
-  return {absl::StrCat(kCodePrefix, code.name), error.message(), code.gql};
+  return {absl::StrCat(kCodePrefix, code.name), FailureMessage(error), code.gql};
 }
 
 GqlStatus GqlStatusOf(const Failure& failure) {
