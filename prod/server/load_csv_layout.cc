@@ -25,6 +25,21 @@ struct Table {
   bool regular = false;  // it has several columns, and most rows agree with the first
 };
 
+// Whether the rows above `wide` are the top of a table in which only the first column has a name.
+// Like titles, they have one value. But they are as wide as the table, no blank row sets them off,
+// and most rows of that table, also below `wide`, have only one value too.
+bool HasOneNamedColumn(absl::Span<const Shape> rows, size_t wide) {
+  const auto belongs = [&](const Shape& row) {
+    return row.extent == 1 && row.cells >= rows[wide].cells;
+  };
+  if (wide == 0 || !absl::c_all_of(rows.first(wide), belongs)) return false;
+  const absl::Span<const Shape> below = rows.subspan(wide + 1);
+  const auto sparse = static_cast<size_t>(absl::c_count_if(below, belongs));
+  const auto full =
+      static_cast<size_t>(absl::c_count_if(below, [](const Shape& row) { return row.extent > 1; }));
+  return sparse > 0 && sparse + wide - 1 > full;
+}
+
 // The header is the first row that has a value, unless it and the next ones are titles.
 size_t FindHeader(absl::Span<const Shape> rows) {
   const auto first = absl::c_find_if(rows, [](const Shape& row) {
@@ -34,11 +49,12 @@ size_t FindHeader(absl::Span<const Shape> rows) {
   const auto wide = absl::c_find_if(rows, [](const Shape& row) { return row.extent > 1; });
   const auto has_value = [](const Shape& row) { return row.extent > 0; };
   const auto index = static_cast<size_t>(wide - rows.begin());
+  const auto top = static_cast<size_t>(first - rows.begin());
   const bool titled =
       wide != rows.end() && absl::c_any_of(rows.subspan(index + 1), has_value) &&
       static_cast<size_t>(absl::c_count_if(rows.first(index), has_value)) <= csv::kTitleLinesMax &&
-      csv::FormTable(rows.subspan(index), 2);
-  return titled ? index : static_cast<size_t>(first - rows.begin());
+      csv::FormTable(rows.subspan(index), 2) && !HasOneNamedColumn(rows.subspan(top), index - top);
+  return titled ? index : top;
 }
 
 Table TableOf(absl::string_view text, char delimiter, bool has_header) {
@@ -125,6 +141,7 @@ LoadCsvLayout DetectLoadCsvLayout(absl::string_view name, absl::string_view head
                       "table is a title")});
   }
   result.layout.delimiter = table.delimiter;
+  result.layout.may_escape_quotes = true;
   result.layout.preamble_bytes = static_cast<size_t>(table.begin - head.data());
   return result;
 }
