@@ -8,6 +8,25 @@
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
+namespace {
+
+// The parts of a UNION are joined by the names of their columns.
+absl::Status MatchColumns(const std::vector<std::string>& wanted,
+                          const std::vector<std::string>& own, SingleQuery& part) {
+  std::map<absl::string_view, int> slots;
+  for (size_t i = 0; i < own.size(); ++i) slots.emplace(own[i], static_cast<int>(i));
+  for (const std::string& name : wanted) {
+    const auto slot = slots.find(name);
+    if (slot != slots.end()) part.column_slots.push_back(slot->second);
+  }
+  if (own.size() == wanted.size() && part.column_slots.size() == wanted.size()) {
+    return absl::OkStatus();
+  }
+  return SyntaxError("DifferentColumnsInUnion", part.clauses.back().begin,
+                     "the parts of a UNION need columns of the same names");
+}
+
+}  // namespace
 
 absl::StatusOr<Analysis> Analyze(Statement& statement, const Limits& limits,
                                  const ProcedureRegistry* procedures) {
@@ -78,8 +97,8 @@ absl::Status Analyzer::AnalyzePart(Query& query, SingleQuery& part) {
   analysis_.columns.clear();
   GRAPHDB_RETURN_IF_ERROR(AnalyzeSingle(part));
   if (&part != query.parts.data() && analysis_.columns != query.columns) {
-    return SyntaxError("DifferentColumnsInUnion", part.clauses.back().begin,
-                       "the parts of a UNION need the same columns in the same order");
+    GRAPHDB_RETURN_IF_ERROR(MatchColumns(query.columns, analysis_.columns, part));
+    analysis_.columns = query.columns;
   }
   query.columns = analysis_.columns;
   const auto* call = std::get_if<SubqueryClause>(&part.clauses.back().body);
@@ -188,7 +207,15 @@ absl::Status Analyzer::Visit(RemoveClause& remove) { return CheckSetItems(remove
 absl::Status Analyzer::Visit(MergeClause& merge) {
   merge.hoisted = HoistPatterns(merge.path);
   for (UnwindClause& value : merge.hoisted) GRAPHDB_RETURN_IF_ERROR(Visit(value));
-  GRAPHDB_RETURN_IF_ERROR(CheckPath(merge.path, PatternMode::kMerge));
+  const size_t known = scope_.size();
+  std::set<std::string> used;
+  std::set<std::string>* const outer = std::exchange(used_names_, &used);
+  const absl::Status checked = CheckPath(merge.path, PatternMode::kMerge);
+  used_names_ = outer;
+  GRAPHDB_RETURN_IF_ERROR(checked);
+  for (size_t i = known; i < scope_.size(); ++i) {
+    if (used.contains(scope_[i].name)) merge.reads_itself = true;
+  }
   GRAPHDB_RETURN_IF_ERROR(CheckSetItems(merge.on_create));
   return CheckSetItems(merge.on_match);
 }

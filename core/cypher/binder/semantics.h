@@ -27,6 +27,9 @@ struct Analysis {
   std::vector<std::string> columns;
   bool writes = false;
   bool inner_transactions = false;
+  // The patterns that are matched and the procedures that may read the graph, counted in the order
+  // of the text.
+  int graph_reads = 0;
   bool reads_files = false;
   // As the methods of Plan with these names.
   bool is_system = false;

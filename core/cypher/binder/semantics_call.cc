@@ -110,6 +110,8 @@ absl::Status Analyzer::DeclareYields(CallClause& call, const std::vector<Field>&
 
 absl::Status Analyzer::NoteEffects(const CallClause& call, const BuiltinProcedure& procedure) {
   analysis_.calls_builtin = true;
+  // An assertion or a pause acts between the batches of IN TRANSACTIONS, not after all of them.
+  if (!absl::StartsWith(procedure.signature.name, "apoc.util.")) ++analysis_.graph_reads;
   if (!procedure.Has(kRepeatable)) analysis_.is_repeatable = false;
   if (procedure.Has(kAsksServer)) analysis_.is_system = true;
   if (procedure.Has(kReadsFiles)) analysis_.reads_files = true;
@@ -152,6 +154,7 @@ absl::Status Analyzer::Visit(CallClause& call) {
   GRAPHDB_RETURN_IF_ERROR(NoteEffects(call, *call.builtin));
   GRAPHDB_RETURN_IF_ERROR(CheckArguments(
       call, {signature.arguments.begin(), signature.arguments.begin() + signature.count}));
+  call.graph_reads = analysis_.graph_reads;
   return DeclareYields(call, signature.Columns());
 }
 

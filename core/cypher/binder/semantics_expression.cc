@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -42,6 +43,11 @@ std::optional<double> NumberNamed(absl::string_view name) {
     return std::nullopt;
   }
   return std::numeric_limits<double>::infinity();
+}
+
+bool IsFloatLiteral(const ExprPtr& expr) {
+  const Expr& number = expr->kind == ExprKind::kNegate ? *expr->args[0] : *expr;
+  return number.kind == ExprKind::kLiteral && number.literal.is_float();
 }
 
 constexpr StaticType kBooleanOrNull = TypeOf(kBooleanBit | kNullBit);
@@ -304,8 +310,8 @@ Analyzer::TypeOr Analyzer::CheckArithmetic(Expr& expr) {
 }
 
 Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
-  if (absl::EqualsIgnoreCase(expr.name, "linenumber") && expr.args.empty()) {
-    expr.name = HiddenName("linenumber");
+  if (IsCsvPosition(expr)) {
+    expr.name = HiddenName(absl::AsciiStrToLower(expr.name));
     expr.kind = Find(expr.name) != nullptr ? ExprKind::kVariable : ExprKind::kLiteral;
     return Check(expr);
   }
@@ -344,6 +350,9 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
     return SyntaxError(
         "InvalidArgumentType", expr.args[i]->begin,
         absl::StrCat("argument ", i + 1, " of ", expr.name, "() must be of the type ", field.type));
+  }
+  if (spec.name == "range" && std::ranges::any_of(expr.args, IsFloatLiteral)) {
+    expr.function = FindFunction("graphdb.rangeOfIntegers");
   }
   if (spec.random || MayReadClock(expr, last))
     analysis_.is_repeatable = analysis_.reads_repeat = false;

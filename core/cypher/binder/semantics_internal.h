@@ -90,6 +90,8 @@ class Analyzer {
   absl::Status Visit(SubqueryClause& call);
   absl::Status Visit(ForeachClause& loop);
   absl::Status Visit(LoadCsvClause& load);
+  // Lets linenumber() and file() pass a WITH that neither aggregates nor has DISTINCT.
+  void KeepCsvPosition(ProjectionClause& projection);
   absl::Status AnalyzeInner(Query& query, bool pins, const ImportsOf& imports);
   absl::StatusOr<Scope> Imported(const SubqueryClause& call, const SingleQuery& part,
                                  const Scope& outer);

@@ -41,11 +41,7 @@ absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   if (path.shortest == Shortest::kOne || chooses || mode == PatternMode::kComprehension) {
     analysis_.is_repeatable = analysis_.reads_repeat = false;
   }
-  if (analysis_.inner_transactions && !in_batches_ && !Writes(mode)) {
-    return SyntaxError("InvalidClauseComposition", path.begin,
-                       "a pattern after CALL { } IN TRANSACTIONS would not see what that has "
-                       "written; match it in a statement of its own");
-  }
+  if (mode != PatternMode::kCreate) ++analysis_.graph_reads;
   if (path.shortest != Shortest::kNo) {
     if (Writes(mode)) {
       return SyntaxError("UnexpectedSyntax", path.begin,

@@ -389,6 +389,7 @@ absl::Status Analyzer::Visit(ProjectionClause& projection) {
     item.has_alias = true;
   }
   GRAPHDB_RETURN_IF_ERROR(ExpandStar(projection));
+  KeepCsvPosition(projection);
   // RETURN takes these names last, so that its ORDER BY still sees the variables.
   std::vector<std::string> late_names;
   for (const ReturnItem& item : projection.items) late_names.push_back(ImplicitName(item));

@@ -4,6 +4,7 @@
 // A subquery begins in the row layout of the clause around it. Variables that it imports for its
 // whole length are pinned: after each WITH they are read again from the outer row (kOuter).
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,10 @@
 
 namespace graphdb::cypher {
 namespace {
+
+// The hidden variables that linenumber() and file() stand for have the names of these functions.
+constexpr absl::string_view kLineVariable = "linenumber";
+constexpr absl::string_view kFileVariable = "file";
 
 bool IsPlainVariable(const ReturnItem& item) {
   return item.expr->kind == ExprKind::kVariable && item.expr->name == item.alias;
@@ -132,12 +137,16 @@ absl::StatusOr<Scope> Analyzer::Imported(const SubqueryClause& call, const Singl
   bool all = call.imports_all;
   if (!call.has_scope) {
     GRAPHDB_ASSIGN_OR_RETURN(const ProjectionClause* with, ImportingWith(part));
-    if (with == nullptr) return Scope();
-    all = with->star;
-    for (const ReturnItem& item : with->items) names.push_back(item.expr.get());
+    all = with != nullptr && with->star;
+    for (size_t i = 0; with != nullptr && i < with->items.size(); ++i) {
+      names.push_back(with->items[i].expr.get());
+    }
   }
   if (all) return outer;
   Scope imported;
+  std::copy_if(outer.begin(), outer.end(), std::back_inserter(imported), [](const Symbol& symbol) {
+    return symbol.name == HiddenName(kLineVariable) || symbol.name == HiddenName(kFileVariable);
+  });
   for (const Expr* name : names) {
     const auto found = std::find_if(outer.rbegin(), outer.rend(), [name](const Symbol& symbol) {
       return symbol.name == name->name;
@@ -173,6 +182,7 @@ absl::Status Analyzer::Visit(SubqueryClause& call) {
       [&](const SingleQuery& part, const Scope& outer) { return Imported(call, part, outer); }));
   call.writes = updates_ > updates;
   in_batches_ = in_batches;
+  if (call.batches.has_value()) call.batches->graph_reads = analysis_.graph_reads;
   for (const std::string& column : call.query->columns) {
     GRAPHDB_ASSIGN_OR_RETURN(call.slots.emplace_back(), DeclareNew(column, StaticType(), begin));
   }
@@ -202,9 +212,28 @@ absl::Status Analyzer::Visit(LoadCsvClause& load) {
   GRAPHDB_RETURN_IF_ERROR(Require(url, kStringBit, *load.url, "a string"));
   const StaticType row = load.has_headers ? TypeOf(kMapBit) : ListOf(kStringBit | kNullBit);
   GRAPHDB_ASSIGN_OR_RETURN(load.slot, DeclareNew(load.variable, row, begin));
+  if (!statement_.reads_csv_position) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(load.line_slot,
-                           Declare(HiddenName("linenumber"), TypeOf(kIntegerBit), begin));
+                           Declare(HiddenName(kLineVariable), TypeOf(kIntegerBit), begin));
+  GRAPHDB_ASSIGN_OR_RETURN(load.file_slot,
+                           Declare(HiddenName(kFileVariable), TypeOf(kStringBit), begin));
   return absl::OkStatus();
+}
+
+void Analyzer::KeepCsvPosition(ProjectionClause& projection) {
+  const auto aggregates = [](const ReturnItem& item) { return HasAggregate(*item.expr); };
+  if (!statement_.reads_csv_position || projection.is_return || projection.distinct ||
+      std::any_of(projection.items.begin(), projection.items.end(), aggregates)) {
+    return;
+  }
+  for (const absl::string_view variable : {kLineVariable, kFileVariable}) {
+    const std::string name = HiddenName(variable);
+    if (Find(name) == nullptr) continue;
+    auto expr = std::make_unique<Expr>();
+    expr->kind = ExprKind::kVariable;
+    expr->name = name;
+    projection.items.push_back({std::move(expr), name, true, 0});
+  }
 }
 
 }  // namespace graphdb::cypher

@@ -1,6 +1,9 @@
 #include "core/cypher/expression/arguments.h"
 
+#include <algorithm>
+#include <cmath>
 #include <string>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -34,7 +37,39 @@ absl::Status CheckItems(const Signature& signature, const Field& field, const Da
   return absl::OkStatus();
 }
 
+void ConvertFloat(KindMask wanted, Datum& value) {
+  if (!value.is_float() || (wanted & kNumberBits) != kIntegerBit) return;
+  if (const std::optional<int64_t> integer = IntegerArgument(value)) {
+    value = Datum::Integer(*integer);
+  }
+}
+
+// Replaces floats where the field takes only integers, or a list of them.
+void ConvertFloats(const Field& field, Datum& value) {
+  ConvertFloat(field.kinds.mask, value);
+  if (!value.is_list() || (field.kinds.element & kNumberBits) != kIntegerBit ||
+      std::ranges::none_of(value.list(), &Datum::is_float)) {
+    return;
+  }
+  DatumList items = value.list();
+  for (Datum& item : items) ConvertFloat(field.kinds.element, item);
+  value = Datum::List(std::move(items));
+}
+
 }  // namespace
+
+std::optional<int64_t> IntegerArgument(const Datum& value) {
+  constexpr double kBeyondIntegers = 0x1p63;
+  if (value.is_integer()) return value.integer();
+  if (!value.is_float() || !std::isfinite(value.float_value())) return std::nullopt;
+  if (value.float_value() >= kBeyondIntegers) return INT64_MAX;
+  return static_cast<int64_t>(std::max(value.float_value(), -kBeyondIntegers));
+}
+
+Datum CoerceToList(Datum value) {
+  if (value.is_list() || value.is_null()) return value;
+  return Datum::List({std::move(value)});
+}
 
 absl::StatusOr<bool> BindArguments(const Signature& signature, EvalContext& context,
                                    Datum* values) {
@@ -47,6 +82,7 @@ absl::StatusOr<bool> BindArguments(const Signature& signature, EvalContext& cont
       complete = complete && (field.optional || (field.kinds.mask & kNullBit) != 0);
       continue;
     }
+    ConvertFloats(field, value);
     if ((Bit(value.kind()) & AcceptedKinds(field)) == 0) {
       return WrongKind(signature, field, WithArticle(value.kind()));
     }

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "core/cypher/expression/functions.h"
@@ -16,6 +18,13 @@ constexpr KindMask AcceptedKinds(const Field& field) {
   const bool takes_map = (field.kinds.mask & kMapBit) != 0;
   return takes_map ? field.kinds.mask | kNodeBit | kRelationshipBit : field.kinds.mask;
 }
+
+// The value of an argument that should be an integer. A driver for JavaScript sends every number as
+// a float, so a finite float counts too, without its fraction. Unset for any other value.
+std::optional<int64_t> IntegerArgument(const Datum& value);
+
+// Where a list is walked, any other value but null stands for the list of that value.
+Datum CoerceToList(Datum value);
 
 // `values` has room for all arguments of the signature, and those that were left out are null. A
 // null is replaced by the argument's default. Returns false if an argument that is neither optional

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/iso_text.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/expression/value_size.h"
 #include "core/cypher/value/error.h"
@@ -95,12 +96,21 @@ Result Concatenate(const Datum& left, const Datum& right, EvalContext& context) 
   return list;
 }
 
+// Whether '+' may join it to a string.
+bool HasText(const Datum& value) {
+  return value.is_string() || value.is_number() || value.is_boolean() || value.is_temporal() ||
+         value.is_point();
+}
+
+// At least one of the two is a string.
 Result ConcatenateText(const Datum& left, const Datum& right, EvalContext& context) {
-  const std::string number = left.is_number()    ? left.ToString()
-                             : right.is_number() ? right.ToString()
-                                                 : std::string();
-  const std::string& head = left.is_string() ? left.string() : number;
-  const std::string& tail = right.is_string() ? right.string() : number;
+  const Datum& other = left.is_string() ? right : left;
+  std::string converted;
+  if (!other.is_string()) {
+    converted = other.is_temporal() ? IsoText(other.temporal()) : other.ToString();
+  }
+  const std::string& head = left.is_string() ? left.string() : converted;
+  const std::string& tail = right.is_string() ? right.string() : converted;
   if (head.size() + tail.size() > context.limits->string_bytes_max) {
     return LimitError("string_bytes_max", "'+' makes a string of more bytes than string_bytes_max");
   }
@@ -150,8 +160,7 @@ Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& con
   if (left.is_number() && right.is_number()) {
     return FloatArithmetic(op, left.number(), right.number());
   }
-  const bool text = (left.is_string() && (right.is_string() || right.is_number())) ||
-                    (right.is_string() && left.is_number());
+  const bool text = (left.is_string() && HasText(right)) || (right.is_string() && HasText(left));
   if (op == Op::kAdd && text) return ConcatenateText(left, right, context);
   if (auto value = TemporalArithmetic(op, left, right)) {
     GRAPHDB_RETURN_IF_ERROR(Reserve(context, kValueOverheadBytes + sizeof(graph::Temporal)));

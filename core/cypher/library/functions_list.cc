@@ -1,7 +1,11 @@
 // Functions of lists, and those that convert between kinds.
+#include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
+#include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -9,8 +13,9 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/iso_text.h"
 #include "core/cypher/library/function_tables.h"
-#include "core/cypher/library/temporal_pattern.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
 
@@ -53,7 +58,7 @@ Result Last(EvalContext&, const Datum* args, size_t) {
 }
 
 Result Tail(EvalContext&, const Datum* args, size_t) {
-  if (!args[0].is_list()) return BadArgument("tail()", args[0]);
+  if (!args[0].is_list()) return Datum::List({});  // it counts as a list of one item
   const DatumList& list = args[0].list();
   if (list.empty()) return args[0];
   return Datum::List(DatumList(list.begin() + 1, list.end()));
@@ -76,17 +81,19 @@ Result Reverse(EvalContext&, const Datum* args, size_t) {
   return Datum::String(std::move(out));
 }
 
+absl::Status NotAnInteger(const Datum& value) {
+  return RuntimeError("ArgumentError", "InvalidArgumentType",
+                      absl::StrCat("range() takes integers, not ", WithArticle(value.kind())));
+}
+
 Result Range(EvalContext& context, const Datum* args, size_t count) {
+  std::array<int64_t, 3> numbers = {0, 0, 1};
   for (size_t i = 0; i < count; ++i) {
-    if (!args[i].is_integer()) {
-      return RuntimeError(
-          "ArgumentError", "InvalidArgumentType",
-          absl::StrCat("range() takes integers, not ", WithArticle(args[i].kind())));
-    }
+    const std::optional<int64_t> number = IntegerArgument(args[i]);
+    if (!number.has_value()) return NotAnInteger(args[i]);
+    numbers.at(i) = *number;
   }
-  const int64_t start = args[0].integer();
-  const int64_t end = args[1].integer();
-  const int64_t step = count > 2 ? args[2].integer() : 1;
+  const auto [start, end, step] = numbers;
   if (step == 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange", "the step of range() can't be 0");
   }
@@ -110,6 +117,13 @@ Result Range(EvalContext& context, const Datum* args, size_t count) {
     }
   }
   return Datum::List(std::move(items));
+}
+
+// Stands for a call of range() in which a float is written out. openCypher requires an error at run
+// time for that.
+Result RangeOfIntegers(EvalContext& context, const Datum* args, size_t count) {
+  const Datum* const wrong = std::find_if_not(args, args + count, std::mem_fn(&Datum::is_integer));
+  return wrong == args + count ? Range(context, args, count) : NotAnInteger(*wrong);
 }
 
 // Of coalesce() where no argument has a value.
@@ -225,6 +239,8 @@ constexpr FunctionSpec kSpecs[] = {
      Reverse, kOnShards},
     {"List", "range(start :: INTEGER, end :: INTEGER, [step :: INTEGER]) :: LIST<INTEGER>",
      "The integers from start to end, inclusive.", Range, kOnShards | kLateTypes},
+    {"", "graphdb.rangeOfIntegers(start :: ANY, end :: ANY, [step :: ANY]) :: LIST<INTEGER>", "",
+     RangeOfIntegers, kUnlisted},
     {"Scalar", "toBoolean(input :: ANY) :: BOOLEAN",
      "Converts a value to a boolean. Text that cannot be parsed gives null.", ToBoolean, kOnShards},
     {"Scalar", "toBooleanOrNull(input :: ANY) :: BOOLEAN",

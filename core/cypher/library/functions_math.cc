@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/value/error.h"
 
@@ -111,12 +112,13 @@ Result Round(EvalContext&, const Datum* args, size_t count) {
   if (!args[0].is_number()) return NotNumber(args[0]);
   const double value = args[0].number() + 0.0;  // never -0.0
   if (count == 1) return Datum::Float(RoundHalfUp(value));
-  if (!args[1].is_integer() || args[1].integer() < 0) {
+  const int64_t digits = IntegerArgument(args[1]).value_or(-1);
+  if (digits < 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "the precision of round() is an integer, 0 or more");
   }
   // Without digits behind the point round(x, 0) is round(x); with them halves go away from zero.
-  if (count == 2 && args[1].integer() == 0) return Datum::Float(RoundHalfUp(value));
+  if (count == 2 && digits == 0) return Datum::Float(RoundHalfUp(value));
   const std::string wanted = count < 3 ? "HALF_UP" : args[2].is_string() ? args[2].string() : "";
   const auto mode = std::find_if(std::begin(kRoundingModes), std::end(kRoundingModes),
                                  [&](const RoundingMode& known) { return known.name == wanted; });
@@ -126,7 +128,7 @@ Result Round(EvalContext&, const Datum* args, size_t count) {
                         "HALF_DOWN and HALF_EVEN");
   }
   if (!std::isfinite(value)) return Datum::Float(value);
-  return Datum::Float(RoundDigits(value, std::min(args[1].integer(), kMostDigits), *mode));
+  return Datum::Float(RoundDigits(value, std::min(digits, kMostDigits), *mode));
 }
 
 double Cotangent(double value) { return 1.0 / std::tan(value); }

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/text_search.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/unicode_text.h"
@@ -36,42 +37,46 @@ absl::Status Wrong(absl::string_view message) {
 }
 
 Result Substring(EvalContext&, const Datum* args, size_t count) {
-  if (!args[0].is_string() || !args[1].is_integer() || (count > 2 && !args[2].is_integer())) {
+  const std::optional<int64_t> start = IntegerArgument(args[1]);
+  const std::optional<int64_t> length = count > 2 ? IntegerArgument(args[2]) : INT64_MAX;
+  if (!args[0].is_string() || !start.has_value() || !length.has_value()) {
     return Wrong("substring() takes a string and integers");
   }
-  if (args[1].integer() < 0 || (count > 2 && args[2].integer() < 0)) {
+  if (*start < 0 || *length < 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "start and length of substring() can't be negative");
   }
   absl::string_view text = args[0].string();
-  text.remove_prefix(OffsetOf(text, args[1].integer()));
-  if (count > 2) text = text.substr(0, OffsetOf(text, args[2].integer()));
+  text.remove_prefix(OffsetOf(text, *start));
+  if (count > 2) text = text.substr(0, OffsetOf(text, *length));
   return Datum::String(std::string(text));
 }
 
 Result Left(EvalContext&, const Datum* args, size_t) {
-  if (!args[0].is_string() || !args[1].is_integer()) {
+  const std::optional<int64_t> length = IntegerArgument(args[1]);
+  if (!args[0].is_string() || !length.has_value()) {
     return Wrong("left() takes a string and an integer");
   }
-  if (args[1].integer() < 0) {
+  if (*length < 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "the length of left() can't be negative");
   }
   const std::string& text = args[0].string();
-  return Datum::String(text.substr(0, OffsetOf(text, args[1].integer())));
+  return Datum::String(text.substr(0, OffsetOf(text, *length)));
 }
 
 Result Right(EvalContext&, const Datum* args, size_t) {
-  if (!args[0].is_string() || !args[1].is_integer()) {
+  const std::optional<int64_t> length = IntegerArgument(args[1]);
+  if (!args[0].is_string() || !length.has_value()) {
     return Wrong("right() takes a string and an integer");
   }
-  if (args[1].integer() < 0) {
+  if (*length < 0) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "the length of right() can't be negative");
   }
   const std::string& text = args[0].string();
   size_t at = text.size();
-  for (int64_t left = args[1].integer(); left > 0 && at > 0; --left) {
+  for (int64_t left = *length; left > 0 && at > 0; --left) {
     --at;
     while (at > 0 && IsContinuation(text[at])) --at;
   }

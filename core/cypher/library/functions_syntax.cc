@@ -82,6 +82,8 @@ constexpr FunctionSpec kSyntaxFunctions[] = {
      nullptr},
     {"List", "reduce(accumulator :: ANY, variable :: ANY) :: ANY",
      "reduce(sum = 0, x IN list | sum + x) folds a list into one value.", nullptr},
+    {"Scalar", "file() :: STRING", "The path or web address of the file that LOAD CSV is reading.",
+     nullptr},
     {"Scalar", "linenumber() :: INTEGER", "The number of the line that LOAD CSV has read.",
      nullptr},
 };

@@ -123,9 +123,6 @@ class Apply : public ColumnOperator {
           co_await EvaluateColumn(context_, *plan_.list, *outer, transient, &given));
       for (size_t i = 0; i < outer->rows; ++i) {
         if (given.IsNull(i)) result.datums[i] = Datum();
-        if (given.IsNull(i) || given.At(i).is_list()) continue;
-        co_return RuntimeError("TypeError", "InvalidArgumentType", "expected a list",
-                               plan_.list->begin);
       }
     }
     (*outer)[plan_.result_slot] = std::move(result);

@@ -112,6 +112,7 @@ class LoadCsv : public Operator {
     if (!file.ok()) co_return Failure(file.status().message());
     file_ = *std::move(file);
     path_ = FirstInvalidUtf8(*path).has_value() ? absl::CHexEscape(*path) : *path;
+    location_ = Datum::String(env::IsWebAddress(path_) ? path_ : "/" + path_);
     headers_.clear();
     warned_.clear();
     last_is_total_ = false;
@@ -160,7 +161,10 @@ class LoadCsv : public Operator {
       }
       Datum* const row = out->Add(rows_.row(row_));
       GRAPHDB_ASSIGN_OR_RETURN(row[load_.slot], load_.has_headers ? MapOfRow() : ListOfRow());
-      row[load_.line_slot] = Datum::Integer(static_cast<int64_t>(file_->position().row));
+      if (load_.line_slot != kNoSlot) {
+        row[load_.line_slot] = Datum::Integer(static_cast<int64_t>(file_->position().row));
+        row[load_.file_slot] = location_;
+      }
       GRAPHDB_RETURN_IF_ERROR(charge_.Add(row[load_.slot].MemoryBytes()));
     }
     return absl::OkStatus();
@@ -246,6 +250,7 @@ class LoadCsv : public Operator {
   Batch rows_;
   size_t row_ = 0;
   std::string path_;
+  Datum location_;  // for file()
   std::unique_ptr<env::CsvFile> file_;
   env::CsvFile::Row headers_;  // empty until they are read
   env::CsvFile::Row cells_;

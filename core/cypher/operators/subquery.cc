@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/operators/writer.h"
-#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -75,10 +75,7 @@ class WritingSubquery : public EagerOperator {
 txn::AsyncOr<Datum> ListOf(ExecutionContext& context, const Expr& expr, Datum* row) {
   Writer writer(context);
   GRAPHDB_CO_ASSIGN_OR_RETURN(Datum list, co_await writer.Value(expr, row));
-  if (list.is_list() || list.is_null()) co_return list;
-  co_return RuntimeError("TypeError", "InvalidArgumentType",
-                         absl::StrCat("expected a list, got ", WithArticle(list.kind())),
-                         expr.begin);
+  co_return CoerceToList(std::move(list));
 }
 
 class Foreach : public EagerOperator {

@@ -339,11 +339,14 @@ class Merge : public EagerOperator {
     const MergeClause& merge = *plan_.merge;
     Batch one(plan_.width);
     one.Add(row);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckProperties(writer, one.row(0)));
+    if (!merge.reads_itself) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckProperties(writer, one.row(0)));
+    }
     std::vector<Batch> found;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await MatchRow(writer, one, found));
     if (found.empty()) {
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.CreatePath(merge.path, one.row(0)));
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          co_await writer.CreatePath(merge.path, one.row(0), /*merges=*/true));
       if (plan_.batched) matches_.Note(one.row(0)[node_.slot].node());
       GRAPHDB_CO_RETURN_IF_ERROR(
           co_await Set(writer, merge.on_create, plan_.on_create, one.row(0)));
@@ -380,22 +383,15 @@ class Merge : public EagerOperator {
     co_return co_await writer.Set(items, false, one.row(0));
   }
 
-  // Null equals nothing: such a MERGE would create a new element every time.
+  // Refuses before the search what could not be created.
   Task<absl::Status> CheckProperties(Writer& writer, Datum* row) {
     std::vector<const Expr*> exprs;
     AppendExprs(plan_.merge->path, exprs);
     for (const Expr* expr : exprs) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await writer.Value(*expr, row));
-      if (!value.is_map()) {
-        GRAPHDB_CO_RETURN_IF_ERROR(WithOffset(DynamicNames(value).status(), expr->begin));
-        continue;
-      }
-      for (const auto& [key, item] : value.map()) {
-        if (!item.is_null()) continue;
-        co_return RuntimeError("SemanticError", "MergeReadOwnWrites",
-                               absl::StrCat("MERGE can't use null for property '", key, "'"),
-                               expr->begin);
-      }
+      GRAPHDB_CO_RETURN_IF_ERROR(value.is_map()
+                                     ? CheckMergedProperties(value.map(), expr->begin)
+                                     : WithOffset(DynamicNames(value).status(), expr->begin));
     }
     co_return absl::OkStatus();
   }

@@ -25,6 +25,15 @@ absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value
 
 }  // namespace
 
+absl::Status CheckMergedProperties(const DatumMap& properties, uint32_t offset) {
+  for (const auto& [key, item] : properties) {
+    if (!item.is_null()) continue;
+    return RuntimeError("SemanticError", "MergeReadOwnWrites",
+                        absl::StrCat("MERGE can't use null for property '", key, "'"), offset);
+  }
+  return absl::OkStatus();
+}
+
 void AppendExprs(const std::vector<SetItem>& items, std::vector<const Expr*>& to) {
   for (const SetItem& item : items) {
     to.push_back(item.target.get());
@@ -79,7 +88,7 @@ txn::AsyncOr<Datum> Writer::Value(const Expr& expr, Datum* row) {
   }
 }
 
-txn::AsyncOr<graph::PropertyMap> Writer::Properties(const Expr* expr, Datum* row) {
+txn::AsyncOr<graph::PropertyMap> Writer::Properties(const Expr* expr, Datum* row, bool merges) {
   graph::PropertyMap properties;
   if (expr == nullptr) co_return properties;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value, co_await Value(*expr, row));
@@ -88,6 +97,7 @@ txn::AsyncOr<graph::PropertyMap> Writer::Properties(const Expr* expr, Datum* row
                            absl::StrCat("properties are a map, not ", WithArticle(value.kind())),
                            expr->begin);
   }
+  if (merges) GRAPHDB_CO_RETURN_IF_ERROR(CheckMergedProperties(value.map(), expr->begin));
   for (const auto& [key, item] : value.map()) {
     if (item.is_null()) continue;
     absl::StatusOr<graph::Value> stored = Storable(key, item);
@@ -113,7 +123,7 @@ txn::AsyncOr<std::string> Writer::OneName(const Expr& expr, Datum* row) {
                          expr.begin);
 }
 
-Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row) {
+Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row, bool merges) {
   if (row[pattern.slot].is_node()) co_return absl::OkStatus();
   if (pattern.bound) {
     co_return RuntimeError("SemanticError", "MissingNode",
@@ -126,7 +136,8 @@ Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row) {
   node.labels.insert(node.labels.end(), pattern.labels.begin(), pattern.labels.end());
   std::sort(node.labels.begin(), node.labels.end());
   node.labels.erase(std::unique(node.labels.begin(), node.labels.end()), node.labels.end());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(node.properties, co_await Properties(pattern.properties.get(), row));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(node.properties,
+                              co_await Properties(pattern.properties.get(), row, merges));
   GRAPHDB_CO_ASSIGN_OR_RETURN(node.id, co_await context_.transaction().CreateNode(node));
   ++context_.counters.nodes_created;
   context_.counters.labels_added += node.labels.size();
@@ -134,7 +145,8 @@ Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row) {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i, Datum* row) {
+Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i, Datum* row,
+                                              bool merges) {
   const RelationshipPattern& pattern = path.relationships[i];
   NodeRef start = row[path.nodes[i].slot].node();
   NodeRef end = row[path.nodes[i + 1].slot].node();
@@ -149,7 +161,7 @@ Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i,
   relationship.start = start->node.id;
   relationship.end = end->node.id;
   GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.properties,
-                              co_await Properties(pattern.properties.get(), row));
+                              co_await Properties(pattern.properties.get(), row, merges));
   GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.id,
                               co_await context_.transaction().CreateRelationship(relationship));
   ++context_.counters.relationships_created;
@@ -157,13 +169,13 @@ Task<absl::Status> Writer::CreateRelationship(const PathPattern& path, size_t i,
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Writer::CreatePath(const PathPattern& path, Datum* row) {
+Task<absl::Status> Writer::CreatePath(const PathPattern& path, Datum* row, bool merges) {
   // Nodes named twice in a path are created at their first place.
   for (const NodePattern& node : path.nodes) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await CreateNode(node, row));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CreateNode(node, row, merges));
   }
   for (size_t i = 0; i < path.relationships.size(); ++i) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await CreateRelationship(path, i, row));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CreateRelationship(path, i, row, merges));
   }
   if (path.slot == kNoSlot) co_return absl::OkStatus();
   PathData value;

@@ -25,8 +25,9 @@ class Writer {
   // The value of `expr`, fetching where needed.
   txn::AsyncOr<Datum> Value(const Expr& expr, Datum* row);
 
-  // Creates what is not bound and fills the slots of `row`.
-  Task<absl::Status> CreatePath(const PathPattern& path, Datum* row);
+  // Creates what is not bound and fills the slots of `row`. For a MERGE, null is refused as the
+  // value of a property.
+  Task<absl::Status> CreatePath(const PathPattern& path, Datum* row, bool merges = false);
 
   // Evaluates all right sides of a clause before it changes anything.
   Task<absl::Status> Set(const std::vector<SetItem>& items, bool remove, Datum* row);
@@ -35,9 +36,9 @@ class Writer {
   const std::map<ElementId, NodeRef>& changed_nodes() const { return dirty_nodes_; }
 
  private:
-  Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row);
-  Task<absl::Status> CreateRelationship(const PathPattern& path, size_t i, Datum* row);
-  txn::AsyncOr<graph::PropertyMap> Properties(const Expr* expr, Datum* row);
+  Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row, bool merges);
+  Task<absl::Status> CreateRelationship(const PathPattern& path, size_t i, Datum* row, bool merges);
+  txn::AsyncOr<graph::PropertyMap> Properties(const Expr* expr, Datum* row, bool merges);
   Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row, const Datum& value,
                             const std::string& key);
   // Of dynamic labels, types and keys.
@@ -54,6 +55,9 @@ class Writer {
   std::map<ElementId, NodeRef> dirty_nodes_;
   std::map<RelationshipId, RelationshipRef> dirty_relationships_;
 };
+
+// Null equals nothing, so a MERGE that asks for it would create a new element every time.
+absl::Status CheckMergedProperties(const DatumMap& properties, uint32_t offset);
 
 // All expressions that `items` and `paths` evaluate.
 void AppendExprs(const std::vector<SetItem>& items, std::vector<const Expr*>& to);

@@ -146,6 +146,12 @@ bool SameExpr(const Expr& a, const Expr& b) {
   return true;
 }
 
+bool IsCsvPosition(const Expr& expr) {
+  return expr.kind == ExprKind::kFunction && expr.args.empty() &&
+         (absl::EqualsIgnoreCase(expr.name, "linenumber") ||
+          absl::EqualsIgnoreCase(expr.name, "file"));
+}
+
 bool IsVariable(const Expr& expr) {
   return expr.kind == ExprKind::kVariable || expr.kind == ExprKind::kSlot;
 }

@@ -277,6 +277,7 @@ struct MergeClause {
   std::vector<SetItem> on_create;
   std::vector<SetItem> on_match;
   std::vector<UnwindClause> hoisted;  // by Analyze: values of properties that hold patterns
+  bool reads_itself = false;  // by Analyze: a property may depend on another element of the path
 };
 
 struct DeleteClause {
@@ -325,6 +326,7 @@ struct CallClause {
   std::vector<Yield> yields;
   ExprPtr where;
   const BuiltinProcedure* builtin = nullptr;  // set by Analyze, unless a test has registered it
+  int graph_reads = 0;                        // Analysis::graph_reads up to and including the call
 };
 
 struct InTransactions {
@@ -335,6 +337,7 @@ struct InTransactions {
   OnError on_error = OnError::kFail;
   std::string status;  // the variable of REPORT STATUS, if there is one
   int status_slot = kNoSlot;
+  int graph_reads = 0;  // Analysis::graph_reads up to the end of the subquery
 };
 
 // CALL { } or CALL (variables) { }.
@@ -363,7 +366,9 @@ struct LoadCsvClause {
   std::string variable;
   std::optional<char> delimiter;
   int slot = kNoSlot;
-  int line_slot = kNoSlot;  // for linenumber()
+  // For linenumber() and file(), if the statement calls one of them.
+  int line_slot = kNoSlot;
+  int file_slot = kNoSlot;
 };
 
 // The points within a box, or within a distance of a center.
@@ -426,6 +431,8 @@ bool IsUpdate(const Clause& clause);
 struct SingleQuery {
   std::vector<Clause> clauses;
   int layout_in = 0;  // of the row before the first clause
+  // Set by Analyze if it returns the columns of a UNION in another order: its slot for each.
+  std::vector<int> column_slots;
 };
 
 struct Query {
@@ -448,9 +455,12 @@ struct Statement {
   std::vector<ParameterUse> parameters;  // all that it names
   bool explain = false;
   bool profile = false;
+  bool reads_csv_position = false;  // it calls linenumber() or file()
   Query query;
 };
 
 bool IsVariable(const Expr& expr);
+// Whether it is a call of linenumber() or file().
+bool IsCsvPosition(const Expr& expr);
 
 }  // namespace graphdb::cypher

@@ -417,7 +417,7 @@ absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offs
     static constexpr absl::string_view kMeanings = "\b\f\n\r\t\\'\"`";
     if (const size_t known = kEscapes.find(escape); known != absl::string_view::npos) {
       out.push_back(kMeanings[known]);
-    } else if (escape == 'u' || escape == 'U') {
+    } else if (escape == 'u' || (escape == 'U' && HexEscape(body.substr(i + 1), 8, here).ok())) {
       const size_t size = escape == 'u' ? 4 : 8;
       GRAPHDB_ASSIGN_OR_RETURN(uint32_t point, HexEscape(body.substr(i + 1), size, here));
       i += size;
@@ -433,8 +433,9 @@ absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offs
       }
       AppendUtf8(point, out);
     } else {
-      return SyntaxError("UnexpectedSyntax", here,
-                         "unknown escape, expected one of \\b \\f \\n \\r \\t \\\\ \\' \\\" \\u");
+      // Any other backslash is text, as in the regular expression '\d'.
+      out.push_back('\\');
+      --i;
     }
   }
   return out;

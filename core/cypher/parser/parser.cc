@@ -139,6 +139,7 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
   TryTake(TokenKind::kSemicolon);
   if (!At(TokenKind::kEnd)) return Unexpected("the end of the statement");
   statement->parameters = std::move(parameters_);
+  statement->reads_csv_position = reads_csv_position_;
   return statement;
 }
 

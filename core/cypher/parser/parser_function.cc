@@ -54,6 +54,17 @@ Parser::ExprOr Parser::Expand(absl::string_view expansion, ExprPtr call) {
   return Finish(std::move(expr), depth - 1);
 }
 
+// As in count(ALL x), where it is the opposite of DISTINCT and has no effect.
+bool Parser::AtAllBeforeArgument() const {
+  if (!AtKeyword(Keyword::kAll) || EndsOperand(1)) return false;
+  const TokenKind next = Peek(1).kind;
+  if (next == TokenKind::kLeftParen) return !(AtVariable(2) && AtKeyword(Keyword::kIn, 3));
+  const bool may_continue_variable = next == TokenKind::kLeftBracket ||
+                                     next == TokenKind::kLeftBrace || next == TokenKind::kPlus ||
+                                     next == TokenKind::kMinus;
+  return !(may_continue_variable && IsKeywordVariable());
+}
+
 Parser::ExprOr Parser::ParseFunction() {
   ExprPtr expr = NewExpr(ExprKind::kFunction, Peek().begin);
   GRAPHDB_ASSIGN_OR_RETURN(expr->name, TakeName("a function"));
@@ -64,6 +75,7 @@ Parser::ExprOr Parser::ParseFunction() {
   Take();
   expr->distinct = TryDistinct();
   if (absl::EqualsIgnoreCase(expr->name, "trim")) return ParseTrim(std::move(expr));
+  if (!expr->distinct && AtAllBeforeArgument()) Take();
   if (!At(TokenKind::kRightParen)) {
     do {
       const bool form = AtWord("NFC NFD NFKC NFKD") && expr->args.size() == 1 &&
@@ -77,6 +89,7 @@ Parser::ExprOr Parser::ParseFunction() {
     } while (TryTake(TokenKind::kComma));
   }
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "an operator, ',' or ')'"));
+  if (IsCsvPosition(*expr)) reads_csv_position_ = true;
   if (expansion_of_ == nullptr || expr->distinct) return Finish(std::move(expr));
   const absl::StatusOr<absl::string_view> expansion = expansion_of_(expr->name, expr->args.size());
   if (!expansion.ok()) return WithOffset(expansion.status(), expr->begin);

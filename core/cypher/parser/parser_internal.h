@@ -203,6 +203,7 @@ class Parser {
   // parser_function.cc
   ExprPtr NewCall(absl::string_view function, ExprPtr first, ExprPtr second) const;
   ExprOr ParseFunction();
+  bool AtAllBeforeArgument() const;
   ExprOr ParseTrim(ExprPtr call);
   ExprOr Expand(absl::string_view expansion, ExprPtr call);
 
@@ -263,6 +264,7 @@ class Parser {
   uint32_t clauses_ = 0;
   uint32_t deepest_ = 0;
   std::vector<ParameterUse> parameters_;
+  bool reads_csv_position_ = false;
   bool before_bar_ = false;   // of the expression at hand
   bool in_subquery_ = false;  // which may end with a reading clause
 };

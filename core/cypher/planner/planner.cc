@@ -45,6 +45,19 @@ ExprPtr SlotExpr(int slot) {
   return expr;
 }
 
+// Rows that consist of these slots.
+PlanPtr ColumnsOf(PlanPtr plan, const std::vector<int>& slots) {
+  auto columns = std::make_unique<ProjectNode>();
+  for (const int slot : slots) {
+    columns->owned.push_back(SlotExpr(slot));
+    columns->exprs.push_back(columns->owned.back().get());
+    columns->slots.push_back(static_cast<int>(columns->slots.size()));
+  }
+  columns->width = columns->slots.size();
+  columns->children.push_back(std::move(plan));
+  return columns;
+}
+
 }  // namespace
 
 absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& analysis,
@@ -70,7 +83,9 @@ PlanPtr Planner::PlanQuery(const Query& query, int argument) {
   for (const SingleQuery& part : query.parts) {
     bound_ = bound;
     rows_ = rows_before;
-    all->children.push_back(PlanSingle(part, argument));
+    PlanPtr plan = PlanSingle(part, argument);
+    if (!part.column_slots.empty()) plan = ColumnsOf(std::move(plan), part.column_slots);
+    all->children.push_back(std::move(plan));
     rows += rows_;
   }
   if (statistics_.known()) all->estimate = rows;
@@ -98,20 +113,19 @@ PlanPtr Planner::PlanSingle(const SingleQuery& query, int argument) {
       plan = PlanMatches(std::move(plan), &rest);
     } else {
       plan = PlanClause(std::move(plan), rest.front());
+      const auto* const subquery = std::get_if<SubqueryClause>(&rest.front().body);
       rest.remove_prefix(1);
+      if (subquery != nullptr && subquery->batches.has_value() && !rest.empty()) {
+        plan = PlanAfterBatches(std::move(plan), subquery->batches->graph_reads);
+      }
     }
   }
   const auto* call = std::get_if<CallClause>(&query.clauses.back().body);
   if (call == nullptr || !call->stands_alone) return plan;
-  auto columns = std::make_unique<ProjectNode>();
-  for (const CallClause::Yield& yield : call->yields) {
-    columns->owned.push_back(SlotExpr(yield.slot));
-    columns->exprs.push_back(columns->owned.back().get());
-    columns->slots.push_back(static_cast<int>(columns->slots.size()));
-  }
-  columns->width = columns->slots.size();
-  columns->children.push_back(std::move(plan));
-  return columns;
+  std::vector<int> slots;
+  slots.reserve(call->yields.size());
+  for (const CallClause::Yield& yield : call->yields) slots.push_back(yield.slot);
+  return ColumnsOf(std::move(plan), slots);
 }
 
 PlanPtr Planner::PlanClause(PlanPtr plan, const Clause& clause) {

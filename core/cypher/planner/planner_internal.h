@@ -53,6 +53,8 @@ class Planner {
   PlanPtr Plan(PlanPtr plan, const SubqueryClause& call);
   PlanPtr Plan(PlanPtr plan, const ForeachClause& loop);
   PlanPtr Plan(PlanPtr plan, const LoadCsvClause& load);
+  // Follows a clause with transactions of its own. `graph_reads` is as in InTransactions.
+  PlanPtr PlanAfterBatches(PlanPtr plan, int graph_reads);
   // As PlanQuery, but it leaves the state of the outer query as it was.
   PlanPtr PlanInner(const Query& query, int argument);
   PlanPtr PlanReduce(PlanPtr plan, const Expr& reduce);
@@ -75,6 +77,7 @@ class Planner {
   PlanPtr PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
+  PlanPtr TestGuards(PlanPtr plan, Match& match, const std::set<int>& given);
   PlanPtr PlanSeek(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);

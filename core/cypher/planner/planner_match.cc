@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/optimizer/passes.h"
 #include "core/cypher/planner/planner_internal.h"
 #include "core/cypher/value/error.h"
 
@@ -104,6 +105,19 @@ PlanPtr Planner::TestReady(PlanPtr plan, Match& match, bool all) {
     if (all || (!conjunct.needs_all && AreBound(conjunct.needs))) ready.push_back(&conjunct);
   }
   return Test(std::move(plan), ready);
+}
+
+// A guard usually sees only the rows that match the whole pattern. One that reads nothing but
+// `given` does not depend on the match: it is tested as soon as the pattern has its first element,
+// so that it also fails if the rest is not found.
+PlanPtr Planner::TestGuards(PlanPtr plan, Match& match, const std::set<int>& given) {
+  std::vector<Conjunct*> guards;
+  for (Conjunct& conjunct : match.pattern.conjuncts) {
+    if (conjunct.guard && !conjunct.done && std::ranges::includes(given, conjunct.needs)) {
+      guards.push_back(&conjunct);
+    }
+  }
+  return Test(std::move(plan), guards);
 }
 
 // Notes the hop as walked, and returns the slots of the earlier ones that it must differ from.
@@ -320,14 +334,22 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   Match match{DescribePattern(parts, /*derives=*/of_image), {}};
   match.pattern.keys_first = keys_first;
   match.pattern.counted_except = std::exchange(counted_except_, std::nullopt);
+  // The variables of a preceding MATCH are no more certain than those of this one.
+  const bool begins_part =
+      As<ArgumentNode>(plan.get()) != nullptr || As<ProjectNode>(plan.get()) != nullptr;
+  const std::set<int> given = begins_part ? bound_ : std::set<int>();
   plan = TestReady(std::move(plan), match, false);
+  const auto is_bound = [this](const PatternNode& node) { return IsBound(node.slot); };
+  if (std::ranges::any_of(match.pattern.nodes, is_bound)) {
+    plan = TestGuards(std::move(plan), match, given);
+  }
   const std::vector<Step> steps =
       of_image ? ChooseImageOrder(match.pattern, bound_, rows_, statistics_, &order_budget_)
                : ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize);
   for (const Step& step : steps) {
     plan = PlanStep(std::move(plan), match, step);
     rows_ = step.rows;
-    plan = TestReady(std::move(plan), match, false);
+    plan = TestGuards(TestReady(std::move(plan), match, false), match, given);
     if (&step != &steps.back()) plan = PlanCombine(std::move(plan), step);
   }
   std::vector<const PathPattern*> paths;

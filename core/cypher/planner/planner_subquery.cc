@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/cypher/library/builtin_procedures.h"
+#include "core/cypher/operators/after_batches.h"
 #include "core/cypher/operators/writer.h"
 #include "core/cypher/optimizer/passes.h"
 #include "core/cypher/planner/planner_internal.h"
@@ -41,6 +43,12 @@ PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
   return node;
 }
 
+PlanPtr Planner::PlanAfterBatches(PlanPtr plan, int graph_reads) {
+  auto node = Make<AfterBatchesNode>(std::move(plan));
+  node->graph_read_later = analysis_.graph_reads > graph_reads;
+  return node;
+}
+
 PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
   std::vector<const Expr*> exprs;
   exprs.reserve(call.arguments.size());
@@ -49,7 +57,12 @@ PlanPtr Planner::Plan(PlanPtr plan, const CallClause& call) {
   if (call.builtin == nullptr) node->procedure = options_.procedures->Find(call.procedure);
   node->call = &call;
   for (const CallClause::Yield& yield : call.yields) bound_.insert(yield.slot);
-  return PlanWhere(std::move(node), call.where.get());
+  plan = std::move(node);
+  if (call.builtin != nullptr && call.builtin->Has(kOwnTransactions) &&
+      (!call.stands_alone || call.graph_reads < analysis_.graph_reads)) {
+    plan = PlanAfterBatches(std::move(plan), call.graph_reads);
+  }
+  return PlanWhere(std::move(plan), call.where.get());
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const ForeachClause& loop) {
@@ -67,7 +80,8 @@ PlanPtr Planner::Plan(PlanPtr plan, const LoadCsvClause& load) {
   rows_ = std::min(rows_ * kRowsPerFile, kRowsMax);
   auto node = Make<LoadCsvNode>(std::move(plan));
   node->load = &load;
-  bound_.insert({load.slot, load.line_slot});
+  bound_.insert(load.slot);
+  if (load.line_slot != kNoSlot) bound_.insert({load.line_slot, load.file_slot});
   return node;
 }
 
