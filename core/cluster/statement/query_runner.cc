@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/statement/later_snapshots.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
@@ -131,6 +132,7 @@ class QueryRun {
   bool plan_as_profile_ = false;
   bool on_system_database_ = false;
   statement::Baton baton_;
+  statement::LaterSnapshots snapshots_;
   absl::Status last_error_;  // of the attempt before
 };
 
@@ -190,6 +192,7 @@ cypher::ExecuteOptions QueryRun::Options() {
     options.run_transactions = [this](std::vector<cypher::InnerBody> bodies) {
       return RunInners(std::move(bodies));
     };
+    options.new_snapshot = [this] { return snapshots_.Open(*manager_, statement_, LargeRead()); };
   }
   options.catalog = hooks_.catalog;
   options.sleep = [this](Duration duration) { return Sleep(duration); };
@@ -314,6 +317,7 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
   }
   absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
   co_await statement_.ToLoop();
+  snapshots_.Close();
   (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
   last_error_ = stored.status();
   (void)statement_.Unread();  // nothing is committed for a client that has gone

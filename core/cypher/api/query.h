@@ -226,6 +226,9 @@ struct ExecuteOptions {
   // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.
   // One body runs at a time, but another may run while it waits for a call of its transaction.
   std::function<Task<std::vector<absl::Status>>(std::vector<InnerBody> bodies)> run_transactions;
+  // Set together with run_transactions. It returns a transaction that reads what those have
+  // committed so far, and that is valid until Execute ends.
+  std::function<txn::AsyncOr<txn::GraphTransaction*>()> new_snapshot;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph

@@ -95,7 +95,8 @@ class Collector {
                             [](const Expr* term) { return !Guards(*term); });
       for (const Expr* term : terms) {
         Add(nullptr, term);
-        if (derives && term->kind == ExprKind::kOr && !Draws(*term)) Derive(*term);
+        if (derives && term->kind == ExprKind::kOr && !Draws(*term) && !Guards(*term))
+          Derive(*term);
       }
     }
     return std::move(pattern_);
@@ -216,6 +217,7 @@ class Collector {
     // Such a condition is asked once for each row of the whole pattern.
     const bool draws = Draws(*conjunct.expr);
     conjunct.needs_all = !known || draws || Guards(*conjunct.expr);
+    conjunct.guard = known && !draws && Guards(*conjunct.expr);
     if (!draws) Note(*conjunct.expr);
     pattern_.conjuncts.push_back(std::move(conjunct));
   }

@@ -23,6 +23,7 @@ struct Conjunct {
   ExprPtr owned;           // where the planner made it
   std::set<int> needs;     // slots
   bool needs_all = false;  // tested last
+  bool guard = false;      // it fails on purpose, and `needs` is all that it depends on
   bool done = false;
   size_t alternatives = 0;  // if it is derived: the values of one node that it allows
 };

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/regex.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/expression/text_search.h"
@@ -113,7 +114,7 @@ Result EvaluateNegate(const Datum& value) {
 
 Result EvaluateIn(const Datum& item, const Datum& list, EvalContext& context) {
   if (list.is_null()) return list;
-  if (!list.is_list()) return WrongType("IN takes a list", list);
+  if (!list.is_list()) return EvaluateIn(item, CoerceToList(list), context);
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.list().size()));
   GRAPHDB_RETURN_IF_ERROR(CountComparison(context, item, list.list().size(), list));
   Ternary found = Ternary::kFalse;
@@ -233,9 +234,9 @@ Result EvaluatePropertyIndex(const Expr& expr, Datum* row, EvalContext& context)
 }
 
 Result EvaluateSlice(const Expr& expr, Datum* row, EvalContext& context) {
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum base, Evaluate(*expr.args[0], row, context));
+  GRAPHDB_ASSIGN_OR_RETURN(Datum base, Evaluate(*expr.args[0], row, context));
   if (base.is_null()) return base;
-  if (!base.is_list()) return WrongType("[..] takes a list", base);
+  base = CoerceToList(std::move(base));
   const auto size = static_cast<int64_t>(base.list().size());
   int64_t bounds[2] = {0, size};
   for (int i = 0; i < 2; ++i) {
@@ -243,8 +244,9 @@ Result EvaluateSlice(const Expr& expr, Datum* row, EvalContext& context) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum bound,
                              Evaluate(*expr.args[static_cast<size_t>(i + 1)], row, context));
     if (bound.is_null()) return bound;
-    if (!bound.is_integer()) return WrongType("the bounds of a slice are integers", bound);
-    bounds[i] = bound.integer() < 0 ? bound.integer() + size : bound.integer();
+    const std::optional<int64_t> place = IntegerArgument(bound);
+    if (!place.has_value()) return WrongType("the bounds of a slice are integers", bound);
+    bounds[i] = *place < 0 ? *place + size : *place;
     bounds[i] = std::clamp<int64_t>(bounds[i], 0, size);
   }
   if (bounds[0] >= bounds[1]) return Datum::List({});
@@ -360,7 +362,7 @@ absl::StatusOr<std::optional<Datum>> ListOfExpr(const Expr& expr, Datum* row,
                                                 EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(Datum list, Evaluate(expr, row, context));
   if (list.is_null()) return std::optional<Datum>();
-  if (!list.is_list()) return WrongType("expected a list", list);
+  list = CoerceToList(std::move(list));
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.list().size()));
   return std::optional<Datum>(std::move(list));
 }

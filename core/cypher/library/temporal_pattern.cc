@@ -277,17 +277,6 @@ class FieldReader {
 
 }  // namespace
 
-std::string IsoText(const Temporal& value) {
-  if (!HasTime(value.kind)) return graph::TemporalText(value);
-  std::string text;
-  if (HasDate(value.kind)) text = graph::TemporalText({.days = value.days}) + "T";
-  absl::StrAppendFormat(&text, "%02d:%02d:%02d%s", NumberOf(value, 'H'), NumberOf(value, 'm'),
-                        NumberOf(value, 's'), FractionText(value.nanos));
-  if (HasZone(value.kind))
-    absl::StrAppend(&text, graph::OffsetText(value.offset), ZoneText(value, {'I', 1}));
-  return text;
-}
-
 absl::StatusOr<std::string> FormatTemporal(const Temporal& value, absl::string_view format) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<Piece> pieces, PiecesOf(format));
   const bool in_utc =

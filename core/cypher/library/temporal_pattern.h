@@ -15,10 +15,6 @@
 
 namespace graphdb::cypher {
 
-// As toString() writes it: a time always has seconds, and their fraction has no trailing zeros.
-// graph::TemporalText, which stored files use, differs in both.
-std::string IsoText(const graph::Temporal& value);
-
 // Requires a value that is not a duration.
 absl::StatusOr<std::string> FormatTemporal(const graph::Temporal& value, absl::string_view format);
 // Returns a date and time with a zone. What the text leaves out is that of 1970-01-01T00:00 in

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/iso_text.h"
 #include "core/cypher/library/temporal_pattern.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"

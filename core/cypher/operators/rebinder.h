@@ -1,5 +1,5 @@
-// Rebinder: carries values from a statement into one of its inner transactions, where their nodes
-// and relationships are read again.
+// Rebinder: carries values from a statement into another transaction, where their nodes and
+// relationships are read again.
 //
 // One thread at a time.
 #pragma once
@@ -16,7 +16,11 @@ namespace graphdb::cypher {
 
 class Rebinder {
  public:
-  explicit Rebinder(ExecutionContext& context) : context_(context) {}
+  // What becomes of an element that the transaction does not have.
+  enum class Missing : uint8_t { kMarkDeleted, kKeep };
+
+  explicit Rebinder(ExecutionContext& context, Missing missing = Missing::kMarkDeleted)
+      : context_(context), keeps_missing_(missing == Missing::kKeep) {}
 
   // A relationship is right only after Read, so call this before and after it.
   // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
@@ -50,6 +54,7 @@ class Rebinder {
                                 co_await context_.transaction().GetRelationships(ids));
     for (size_t i = 0; i < ids.size(); ++i) {
       RelationshipRef& record = relationships_[ids[i]];
+      if (keeps_missing_ && !found[i].has_value()) continue;
       record = context_.Adopt(found[i].value_or(record->relationship));
       record->deleted = !found[i].has_value();
     }
@@ -63,13 +68,14 @@ class Rebinder {
     found_node_ = true;
     NodeRef record = context_.NodeById(node->node.id);
     context_.WantAll(Datum::Node(record));
-    return record;
+    return keeps_missing_ && record->deleted ? node : record;
   }
   RelationshipRef Of(const RelationshipRef& record) {
     return relationships_.emplace(record->relationship.id, record).first->second;
   }
 
   ExecutionContext& context_;
+  const bool keeps_missing_;
   std::map<RelationshipId, RelationshipRef> relationships_;
   bool found_node_ = false;
 };

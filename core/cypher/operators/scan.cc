@@ -117,11 +117,10 @@ class NodeById : public Operator {
 
   absl::Status IdsOf(Datum* row, std::vector<ElementId>& ids) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*plan_.ids, row, context_.eval()));
-    if (!plan_.list) {
+    if (!plan_.list || !value.is_list()) {
       if (const std::optional<ElementId> id = IdOf(value)) ids.push_back(*id);
       return absl::OkStatus();
     }
-    if (!value.is_list()) return absl::OkStatus();
     GRAPHDB_RETURN_IF_ERROR(CountWork(context_.eval(), value.list().size()));
     for (const Datum& item : value.list()) {
       if (const std::optional<ElementId> id = IdOf(item)) ids.push_back(*id);

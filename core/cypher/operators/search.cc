@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
@@ -387,7 +388,7 @@ absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalCont
   for (size_t i = 0; i < equal.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(Datum datum, Evaluate(*plan.equal[i], row, context));
     if (plan.list_at == i) {
-      list = std::move(datum);
+      list = CoerceToList(std::move(datum));
       continue;
     }
     GRAPHDB_RETURN_IF_ERROR(CountCopy(context, datum));
@@ -414,10 +415,6 @@ absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalCont
       equal[*plan.list_at] = *std::move(value);
       add();
     }
-  } else if (!list.is_null()) {
-    return RuntimeError("TypeError", "InvalidArgumentType",
-                        absl::StrCat("IN takes a list, got ", WithArticle(list.kind())),
-                        plan.equal[*plan.list_at]->begin);
   }
   terms.ranges = graph::Normalize(std::move(terms.ranges));
   return terms;

@@ -118,7 +118,7 @@ class ExecutionContext {
   txn::GraphTransaction& transaction() {
     GRAPHDB_CHECK(eval_.wanted != nullptr) << "a parallel task has no transaction";
     if (!profile.empty()) ++profile[running_].calls;
-    return transaction_;
+    return snapshot != nullptr ? *snapshot : transaction_;
   }
   bool has_buffered_writes() const { return transaction_.has_writes(); }
   bool validates_reads() const { return transaction_.validates_reads(); }
@@ -179,6 +179,8 @@ class ExecutionContext {
   // Adds what a task has measured. The time since the last switch was the task's.
   void AddProfile(const ExecutionContext& task);
 
+  // If set, the graph is read from it instead of the statement's transaction (AfterBatchesNode).
+  txn::GraphTransaction* snapshot = nullptr;
   // If set, it is opened once in place of that plan node.
   std::pair<const PlanNode*, std::unique_ptr<Operator>> substitute;
   // By HashJoinNode::id. A table is built once and kept until the statement ends.

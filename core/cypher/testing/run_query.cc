@@ -1,6 +1,7 @@
 #include "core/cypher/testing/run_query.h"
 
 #include <algorithm>
+#include <list>
 #include <optional>
 #include <utility>
 
@@ -27,6 +28,11 @@ Task<absl::Status> RunAndCommit(MemoryGraph& graph, InnerBody body) {
   const absl::Status status = co_await body(transaction);
   if (!status.ok()) co_return status;
   co_return (co_await transaction.Commit()).status();
+}
+
+txn::AsyncOr<txn::GraphTransaction*> OpenSnapshot(MemoryGraph& graph,
+                                                  std::list<MemoryTransaction>& snapshots) {
+  co_return &snapshots.emplace_back(graph);
 }
 
 size_t WidthOf(const std::string& text) {
@@ -68,6 +74,8 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   execute.run_transactions = [&graph](std::vector<InnerBody> bodies) {
     return RunInTurn(graph, std::move(bodies));
   };
+  std::list<MemoryTransaction> snapshots;
+  execute.new_snapshot = [&graph, &snapshots] { return OpenSnapshot(graph, snapshots); };
   MemoryTransaction transaction(graph);
   CollectRows sink;
   std::optional<absl::StatusOr<QuerySummary>> summary;

@@ -1,7 +1,9 @@
 #include "prod/files/csv/row_reader.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
@@ -13,6 +15,7 @@ constexpr size_t kHeadBytes = 64u << 10;
 constexpr size_t kExcerptBytes = 40;
 constexpr unsigned char kLenient = CSV_EMPTY_IS_NULL;
 constexpr unsigned char kStrict = kLenient | CSV_STRICT | CSV_STRICT_FINI;
+constexpr absl::string_view kEscapedQuote = "\\\"";
 
 bool EndsLine(char c) { return c == '\n' || c == '\r'; }
 
@@ -45,6 +48,24 @@ absl::StatusOr<absl::string_view> RowReader::ReadHead() {
 }
 
 void RowReader::Start(const Layout& layout) {
+  Configure(layout);
+  if (layout.may_escape_quotes && HeadNeedsEscapes(layout)) escapes_ = Escapes::kOn;
+}
+
+bool RowReader::HeadNeedsEscapes(const Layout& layout) const {
+  if (!absl::StrContains(head_, kEscapedQuote)) return false;
+  RowReader trial(input_);
+  trial.head_ = head_.substr(0, kHeadBytes);
+  trial.head_only_ = true;
+  trial.Configure(layout);
+  while (trial.escapes_ != Escapes::kOn) {  // each round consumes input
+    if (trial.Next().value_or(nullptr) == nullptr) break;
+  }
+  return trial.escapes_ == Escapes::kOn;
+}
+
+void RowReader::Configure(const Layout& layout) {
+  if (layout.may_escape_quotes) escapes_ = Escapes::kIfNeeded;
   csv_set_delim(&parser_, static_cast<unsigned char>(layout.delimiter));
   if (layout.padded) {
     csv_set_space_func(&parser_, [](unsigned char c) { return c == ' ' ? 1 : 0; });
@@ -103,6 +124,36 @@ absl::Status RowReader::Parse(absl::string_view text) {
       kRowBytesMax, "); check that every quoted value has its closing quotation mark"));
 }
 
+// libcsv knows no escapes. It takes a backslash as text, which the escaped character then replaces.
+absl::Status RowReader::ParseEscaped(absl::string_view text) {
+  while (!text.empty()) {
+    if (std::exchange(after_backslash_, false) && (text[0] == '"' || text[0] == '\\')) {
+      parser_.entry_buf[parser_.entry_pos - 1] = static_cast<unsigned char>(text[0]);
+      text.remove_prefix(1);
+      continue;
+    }
+    const size_t size = std::min(text.find('\\'), text.size() - 1) + 1;
+    GRAPHDB_RETURN_IF_ERROR(Parse(text.substr(0, size)));
+    after_backslash_ = text[size - 1] == '\\' && parser_.quoted != 0 && parser_.entry_pos > 0;
+    text.remove_prefix(size);
+  }
+  return absl::OkStatus();
+}
+
+void RowReader::RestartWithEscapes() {
+  escapes_ = Escapes::kOn;
+  head_ = absl::StrCat(row_text_, pending_);
+  pending_ = head_;
+  row_text_.clear();
+  csv_set_opts(&parser_, kLenient);
+  (void)csv_fini(&parser_, nullptr, nullptr, nullptr);  // it only resets the parser
+  csv_set_opts(&parser_, kStrict);
+  line_ = row_.line_;
+  quoted_breaks_ = breaks_before_row_;
+  after_return_ = false;
+  row_ready_ = true;  // so that ReadRow discards it
+}
+
 absl::StatusOr<const Row*> RowReader::Finish() {
   const bool quoted = parser_.quoted != 0;
   if (csv_fini(&parser_, OnCell, OnRowEnd, this) != 0)
@@ -113,24 +164,42 @@ absl::StatusOr<const Row*> RowReader::Finish() {
 }
 
 absl::StatusOr<const Row*> RowReader::Next() {
+  absl::StatusOr<const Row*> row = ReadRow();
+  if (row.ok() || !malformed_ || !absl::StrContains(row_text_, kEscapedQuote)) return row;
+  RestartWithEscapes();
+  return ReadRow();
+}
+
+absl::StatusOr<const Row*> RowReader::ReadRow() {
+  malformed_ = false;
   for (;;) {  // each round consumes input
     if (row_ready_) {
       row_.bytes_.clear();
       row_.ends_.clear();
       row_ready_ = in_row_ = false;
     }
-    if (pending_.empty()) {
+    if (pending_.empty() && !head_only_) {
       GRAPHDB_ASSIGN_OR_RETURN(pending_, input_->Next());
     }
-    if (pending_.empty()) return Finish();
+    if (pending_.empty()) {
+      if (head_only_ && head_.size() >= kHeadBytes) return nullptr;  // the file may go on
+      absl::StatusOr<const Row*> last = Finish();
+      malformed_ = !last.ok();
+      return last;
+    }
     const uint64_t line = line_;
     if (!in_row_) {
       row_.line_ = line;
       row_.number_ = line - quoted_breaks_;
+      breaks_before_row_ = quoted_breaks_;
+      row_text_.clear();
     }
     const absl::string_view text = TakeLine(pending_.size());
     in_row_ = in_row_ || text.find_first_not_of(" \r\n") != absl::string_view::npos;
-    GRAPHDB_RETURN_IF_ERROR(Parse(text));
+    if (escapes_ == Escapes::kIfNeeded) row_text_.append(text.data(), text.size());
+    const absl::Status parsed = escapes_ == Escapes::kOn ? ParseEscaped(text) : Parse(text);
+    malformed_ = !parsed.ok();
+    GRAPHDB_RETURN_IF_ERROR(parsed);
     if (row_ready_) return &row_;
     if (in_row_) quoted_breaks_ += line_ - line;
   }

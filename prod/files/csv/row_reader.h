@@ -2,6 +2,11 @@
 //
 // Quoting is that of RFC 4180, except that a quotation mark within an unquoted value is text. Empty
 // lines are skipped. Errors name the file and the line.
+//
+// With Layout::may_escape_quotes, a row that has \" and breaks these rules is read again with
+// escapes: within a quoted value, \" is a quotation mark and \\ is a backslash. This applies to all
+// later rows, and to the earlier ones too if the row lies in the head of the file.
+//
 // Not synchronised.
 #pragma once
 
@@ -68,9 +73,15 @@ class RowReader {
   static void OnCell(void* bytes, size_t size, void* reader);
   static void OnRowEnd(int terminator, void* reader);
 
+  void Configure(const Layout& layout);
+  bool HeadNeedsEscapes(const Layout& layout) const;
+  absl::StatusOr<const Row*> ReadRow();
+  // Returns to the beginning of the current row.
+  void RestartWithEscapes();
   // Takes the pending bytes up to the end of a line, and counts that line.
   absl::string_view TakeLine(size_t bytes_max);
   absl::Status Parse(absl::string_view text);
+  absl::Status ParseEscaped(absl::string_view text);
   absl::StatusOr<const Row*> Finish();
   absl::Status Error(absl::string_view problem) const;
 
@@ -84,6 +95,15 @@ class RowReader {
   bool in_row_ = false;
   bool row_ready_ = false;
   Row row_;
+
+  enum class Escapes : uint8_t { kNever, kIfNeeded, kOn };
+  Escapes escapes_ = Escapes::kNever;
+  bool after_backslash_ = false;
+  bool malformed_ = false;  // the last error is one of the text, not of input_
+  bool head_only_ = false;  // it reads nothing from input_
+  // With kIfNeeded: the text of the current row so far, and quoted_breaks_ before it.
+  std::string row_text_;
+  uint64_t breaks_before_row_ = 0;
 };
 
 }  // namespace graphdb::prod::csv

@@ -94,6 +94,10 @@ const cases = {
     const batched = await driver.session().run(
       'UNWIND range(1, 25) AS i CALL (i) { CREATE (:B {i: i}) } IN TRANSACTIONS OF 10 ROWS');
     assert.equal(batched.summary.counters.updates().nodesCreated, 25);
+    const after = await driver.session().run(`MATCH (b:B {i: 1}) UNWIND range(1, $n) AS i
+      CALL { MATCH (x:B {i: 1}) SET x.n = coalesce(x.n, 0) + 1 } IN TRANSACTIONS OF 1 ROW
+      MATCH (c:B {n: 3}) RETURN toString(sum(b.n + c.i))`, { n: 3 });
+    assert.equal(after.records[0].get(0), '12');
   },
 
   // While the reader pauses, the statement is still running instead of being buffered.

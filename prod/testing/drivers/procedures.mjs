@@ -59,7 +59,7 @@ await run({
     await transaction.rollback();
     await session.close();
     await assert.rejects(valueOf(driver, `CREATE (:Draft) WITH * CALL apoc.util.validate(true, 'no %d', [7]) FINISH`),
-      { code: `Neo.${FAILED}`, message: /no 7/ });
+      { code: `Neo.${FAILED}`, message: /RuntimeException: no 7$/ });
     assert.equal(await count(driver, 'Draft'), 0n);
   },
 

@@ -121,6 +121,27 @@ class LoadCsvTest(unittest.TestCase):
         self.assertEqual(load('Title\r\na,b\r\n1,"x\r\ny"\r\n\r\n2,z', tail="RETURN linenumber()"),
                          ([3, 5], ["CsvTitleSkipped"]))
 
+    def test_the_position_passes_with_and_enters_a_subquery(self):
+        tail = "WITH row CALL { RETURN file() + ':' + linenumber() AS at } RETURN at"
+        self.assertEqual(load(CLEAN, tail=tail), (["/f.csv:2", "/f.csv:3"], []))
+
+    def test_a_header_with_one_name_is_no_title(self):
+        for text in ["name,\nAnn,\nBob,late\nCy,\n", "name,,\nAnn,,x\nBob,,\nCy,,\n"]:
+            self.assertEqual(load(text, tail="RETURN row.name"),
+                             (["Ann", "Bob", "Cy"], ["CsvUnnamedColumn"]), text)
+        self.assertEqual(load("Report,\nname,note\nAnn,\nBob,x\n", tail="RETURN row.name"),
+                         (["Ann", "Bob"], ["CsvTitleSkipped"]))
+
+    def test_a_backslash_escapes_only_in_a_file_that_needs_it(self):
+        for text, rows in [
+                (r'"a \"b\" c",x', [['a "b" c', "x"]]),
+                (r'"a\\b",c\d' + "\n" + r'"5\"","\n"', [["a\\b", r"c\d"], ['5"', r"\n"]]),
+                (r'"C:\dir\","a\\b"', [["C:\\dir\\", r"a\\b"]])]:
+            self.assertEqual(load(text, False), (rows, []), text)
+        late = ("x" * 99 + "\n") * 1000 + '"a\n' + r'\"b\""' + "\nz\n"
+        self.assertEqual(load(late, False, "WITH row SKIP 1000 RETURN row[0] + linenumber()"),
+                         (['a\n"b"1001', "z1002"], []))
+
     def test_errors_name_the_cause(self):
         for content, error in [
                 (CLEAN.encode("cp1252"), "f.csv: line 2, column 2: the value is not UTF-8"),
