@@ -228,6 +228,9 @@ struct ExecuteOptions {
   // If unset, these two clocks show `unix_ms`. The second is called on any thread.
   std::optional<int64_t> transaction_unix_ms;
   std::function<int64_t()> real_unix_ms;
+  // Set together with run_transactions. It returns a transaction that reads what those have
+  // committed so far, and that is valid until Execute ends.
+  std::function<txn::AsyncOr<txn::GraphTransaction*>()> new_snapshot;
   int64_t unix_ms = 0;           // what datetime() and timestamp() give
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph
