@@ -10,8 +10,8 @@
 //   2. `work` may touch only immutable data, engine snapshots, and data that no other thread uses
 //      until `done` runs. Of the ports it may call only those methods that say so.
 //   3. Both callbacks are destroyed on the deterministic thread.
-//   4. When the node ends, a running `work` finishes before the node is destroyed. Callbacks that
-//      have not run are destroyed.
+//   4. When the node ends, a running `work` finishes before the node is destroyed, or stays in
+//      Pause for good. Callbacks that have not run are destroyed.
 //
 // Faults an implementation may show: any delay before `work` and before `done`, and any order among
 // jobs.
@@ -25,6 +25,7 @@
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
 #include "core/env/task.h"
 
 namespace graphdb::env {
@@ -44,6 +45,11 @@ class Workers {
   virtual size_t threads() const = 0;
   // Called inside `work`. Returns true once the job has used up its time slice.
   virtual bool SliceIsOver() = 0;
+  // Called inside `work` of Lane::kStatement, by a job that cannot return in the middle of what it
+  // does. Other jobs get its turn, and `wanted` runs as an event on the deterministic thread, where
+  // it may use the job's data but must not call Run. The job then continues with a new time slice.
+  // Returns what `wanted` has returned. If the node ends first, it returns false or never.
+  virtual bool Pause(absl::FunctionRef<bool()> wanted) = 0;
   // Atomically adds to the node's count of reserved memory and returns the sum. Any thread.
   virtual int64_t AddReservedBytes(int64_t bytes) = 0;
 };

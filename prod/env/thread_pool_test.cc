@@ -63,6 +63,60 @@ TEST(ThreadPoolTest, AReadDoesNotWaitForAllQueuedStatements) {
   EXPECT_EQ(order, "rsss");
 }
 
+TEST(ThreadPoolTest, PausedJobsLetOthersRunAndLearnThatTheyAreNotWanted) {
+  SystemClock clock;
+  EventLoop loop(&clock);
+  ThreadPool pool(&loop, 1);
+  constexpr int kEndless = 5;
+  bool served = false;
+  int ended = 0;
+  const auto endless = [&] {
+    while (pool.Pause([&] { return !served; })) {
+    }
+  };
+  for (int i = 0; i < kEndless; ++i) {
+    pool.Run(Lane::kStatement, "test.endless", endless, [&] {
+      if (++ended == kEndless) loop.Stop();
+    });
+  }
+  pool.Run(Lane::kStatement, "test.short", [] {}, [&] { served = true; });
+  loop.Run();
+  EXPECT_TRUE(served);
+}
+
+TEST(ThreadPoolTest, AStatementThatNeverPausesLosesItsTurn) {
+  SystemClock clock;
+  EventLoop loop(&clock);
+  ThreadPool pool(&loop, 1);
+  std::latch served(1);
+  bool ended = false;
+  pool.Run(
+      Lane::kStatement, "test.stuck", [&] { served.wait(); },
+      [&] {
+        ended = true;
+        loop.Stop();
+      });
+  pool.Run(Lane::kStatement, "test.short", [] {}, [&] { served.count_down(); });
+  loop.Run();
+  EXPECT_TRUE(ended);
+}
+
+TEST(ThreadPoolTest, StoppingEndsAPause) {
+  SystemClock clock;
+  EventLoop loop(&clock);
+  ThreadPool pool(&loop, 1);
+  std::latch begun(1);
+  bool wanted = true;
+  const auto work = [&] {
+    begun.count_down();
+    wanted = pool.Pause([] { return true; });
+  };
+  pool.Run(Lane::kStatement, "test.paused", work, [] {});
+  begun.wait();
+  pool.Stop();
+  EXPECT_FALSE(wanted);
+}
+
 TEST(EventLoopTest, UrgentEventsAndTimersOvertakeALongQueue) {
   class SteppedClock final : public env::Clock {
    public:

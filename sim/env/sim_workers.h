@@ -1,48 +1,60 @@
 // SimWorkers: env::Workers as two events per job, each after a seeded delay. Other events of the
 // node therefore run before the work, and between the work and its completion.
 //
+// The work of a short job takes no virtual time. A statement runs on a fiber, and occupies one of
+// the threads for kSlice each time that it pauses. One that keeps working without a pause is
+// charged likewise, but keeps its thread. Jobs wait while all threads are occupied.
+//
 // Deterministic thread only.
 #pragma once
 
 #include <cstdint>
-#include <utility>
+#include <deque>
+#include <memory>
 
 #include "core/env/random.h"
 #include "core/env/workers.h"
+#include "sim/env/fiber.h"
 #include "sim/env/sim_scheduler.h"
 
 namespace graphdb::sim {
 
 class SimWorkers final : public env::Workers {
  public:
+  static constexpr Duration kSlice = Duration::Milliseconds(5);
+
   // `scheduler` outlives the object.
   SimWorkers(SimScheduler& scheduler, Random random, Duration delay_max)
       : scheduler_(scheduler), random_(random), delay_max_(delay_max) {}
 
-  void Run(Lane lane, const char* kind, Job work, Job done) override {
-    scheduler_.Complete(
-        DrawDelay(), kind, 0, [this, work = std::move(work), done = std::move(done)]() mutable {
-          work();
-          scheduler_.Complete(
-              DrawDelay(), "worker.done", 0,
-              [work = std::move(work), done = std::move(done)]() mutable { done(); });
-        });
-  }
+  void Run(Lane lane, const char* kind, Job work, Job done) override;
   size_t threads() const override { return 1 + delay_max_.nanoseconds() % 3; }
-  bool SliceIsOver() override { return random_.Chance(1, 4); }
+  bool SliceIsOver() override;
+  bool Pause(absl::FunctionRef<bool()> wanted) override;
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_bytes_ += bytes; }
 
+  // The jobs that have taken virtual time and have not ended.
+  size_t long_jobs() const { return long_jobs_; }
+
  private:
-  // Most jobs find an idle thread.
-  Duration DrawDelay() {
-    const Duration most = random_.Chance(1, 32) ? delay_max_ : delay_max_ / 100;
-    return random_.UniformDuration(most + Duration::Nanoseconds(1));
-  }
+  struct Running;
+  using RunningRef = std::shared_ptr<Running>;
+
+  Duration DrawDelay();
+  void Dispatch();
+  // Returns true if the work has ended.
+  bool Advance(Running& job);
+  void EndSlice(const RunningRef& job);
 
   SimScheduler& scheduler_;
   Random random_;
   const Duration delay_max_;
   int64_t reserved_bytes_ = 0;
+  std::deque<RunningRef> waiting_;  // for a thread
+  size_t occupied_ = 0;
+  size_t long_jobs_ = 0;
+  Running* on_fiber_ = nullptr;
+  std::unique_ptr<Fiber> spare_fiber_;
 };
 
 }  // namespace graphdb::sim

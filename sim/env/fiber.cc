@@ -1,0 +1,57 @@
+#include "sim/env/fiber.h"
+
+#include <sys/mman.h>  // LINT-OK(file): it maps only anonymous memory
+
+#include <bit>
+#include <cstddef>
+#include <cstdint>
+
+#include "core/base/check.h"
+
+namespace graphdb::sim {
+namespace {
+
+constexpr size_t kFiberStackBytes = 8u << 20;  // as for a thread of the server
+constexpr size_t kFiberGuardBytes = 64u << 10;
+
+}  // namespace
+
+Fiber::Fiber()
+    : stack_(mmap(nullptr, kFiberStackBytes, PROT_READ | PROT_WRITE,
+                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0)) {
+  GRAPHDB_CHECK(stack_ != MAP_FAILED) << "no memory for the stack of a fiber";
+  (void)mprotect(stack_, kFiberGuardBytes, PROT_NONE);
+  (void)getcontext(&own_);
+  own_.uc_stack.ss_sp = stack_;
+  own_.uc_stack.ss_size = kFiberStackBytes;
+  // makecontext passes only arguments of the size of an int.
+  const auto address = std::bit_cast<uint64_t>(this);
+  makecontext(&own_, reinterpret_cast<void (*)()>(&Main), 2, static_cast<unsigned>(address >> 32),
+              static_cast<unsigned>(address));
+}
+
+Fiber::~Fiber() { (void)munmap(stack_, kFiberStackBytes); }
+
+void Fiber::Main(unsigned high, unsigned low) {
+  auto* const fiber = std::bit_cast<Fiber*>(uint64_t{high} << 32 | low);
+  while (true) {
+    (*fiber->function_)();
+    fiber->function_ = nullptr;
+    fiber->Suspend();
+  }
+}
+
+bool Fiber::Start(absl::AnyInvocable<void()>* function) {
+  GRAPHDB_CHECK(function_ == nullptr) << "a fiber runs one function at a time";
+  function_ = function;
+  return Resume();
+}
+
+bool Fiber::Resume() {
+  (void)swapcontext(&caller_, &own_);
+  return function_ == nullptr;
+}
+
+void Fiber::Suspend() { (void)swapcontext(&own_, &caller_); }
+
+}  // namespace graphdb::sim

@@ -1,0 +1,104 @@
+#include "sim/env/sim_workers.h"
+
+#include <utility>
+
+#include "core/base/check.h"
+
+namespace graphdb::sim {
+namespace {
+
+// A job shows that it works by asking whether its slice is over. One that has asked so often
+// without a pause ignores the answer.
+constexpr uint32_t kFreeQuestions = 256;
+constexpr uint32_t kQuestionsPerSlice = 4;
+
+}  // namespace
+
+struct SimWorkers::Running {
+  Lane lane = Lane::kRead;
+  Job work;
+  Job done;
+  std::unique_ptr<Fiber> fiber;                       // while a statement's work is under way
+  const absl::FunctionRef<bool()>* wanted = nullptr;  // during a pause
+  bool is_wanted = true;
+  uint32_t questions = 0;
+};
+
+// Most jobs find an idle thread.
+Duration SimWorkers::DrawDelay() {
+  const Duration most = random_.Chance(1, 32) ? delay_max_ : delay_max_ / 100;
+  return random_.UniformDuration(most + Duration::Nanoseconds(1));
+}
+
+void SimWorkers::Run(Lane lane, const char* kind, Job work, Job done) {
+  auto job = std::make_shared<Running>();
+  job->lane = lane;
+  job->work = std::move(work);
+  job->done = std::move(done);
+  scheduler_.Complete(DrawDelay(), kind, 0, [this, job = std::move(job)]() mutable {
+    waiting_.push_back(std::move(job));
+    Dispatch();
+  });
+}
+
+void SimWorkers::Dispatch() {
+  while (occupied_ < threads() && !waiting_.empty()) {
+    const RunningRef job = std::move(waiting_.front());
+    waiting_.pop_front();
+    if (Advance(*job)) {
+      scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
+    } else {
+      ++occupied_;
+      scheduler_.Complete(kSlice, "worker.slice", 0, [this, job] { EndSlice(job); });
+    }
+  }
+}
+
+bool SimWorkers::Advance(Running& job) {
+  if (job.lane != Lane::kStatement) {
+    job.work();
+    return true;
+  }
+  const bool begins = job.fiber == nullptr;
+  if (begins) {
+    job.fiber = spare_fiber_ != nullptr ? std::move(spare_fiber_) : std::make_unique<Fiber>();
+    ++long_jobs_;
+  }
+  on_fiber_ = &job;
+  const bool ended = begins ? job.fiber->Start(&job.work) : job.fiber->Resume();
+  on_fiber_ = nullptr;
+  if (!ended) return false;
+  --long_jobs_;
+  spare_fiber_ = std::move(job.fiber);
+  return true;
+}
+
+void SimWorkers::EndSlice(const RunningRef& job) {
+  --occupied_;
+  if (job->wanted == nullptr) {
+    waiting_.push_front(job);
+  } else {
+    job->is_wanted = (*std::exchange(job->wanted, nullptr))();
+    waiting_.push_back(job);
+  }
+  Dispatch();
+}
+
+bool SimWorkers::SliceIsOver() {
+  if (on_fiber_ != nullptr && ++on_fiber_->questions > kFreeQuestions &&
+      on_fiber_->questions % kQuestionsPerSlice == 0) {
+    on_fiber_->fiber->Suspend();
+  }
+  return random_.Chance(1, kQuestionsPerSlice);
+}
+
+bool SimWorkers::Pause(absl::FunctionRef<bool()> wanted) {
+  GRAPHDB_CHECK(on_fiber_ != nullptr) << "only the job of a statement may pause";
+  Running& job = *on_fiber_;
+  job.wanted = &wanted;
+  job.questions = 0;
+  job.fiber->Suspend();
+  return job.is_wanted;
+}
+
+}  // namespace graphdb::sim
