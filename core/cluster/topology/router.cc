@@ -142,21 +142,77 @@ Task<RpcResponse> Router::Relay(NodeId to, RpcRequest request, Duration timeout)
   co_return RpcResponse{.status = answer.status()};
 }
 
+void Router::EndReads(Timestamp ts, const absl::Status* stop) {
+  const auto [begin, end] = readers_.equal_range(ts);
+  const auto found = std::find_if(begin, end, [stop](auto& one) { return one.second == stop; });
+  if (found != end) readers_.erase(found);
+}
+
+Router::Reader Router::ReaderAt(Timestamp ts) const {
+  const auto [begin, end] = readers_.equal_range(ts);
+  if (begin == end) return Reader::kNone;
+  const bool waits = std::any_of(begin, end, [](auto& one) { return one.second->ok(); });
+  return waits ? Reader::kWaiting : Reader::kStopped;
+}
+
+bool Router::IsAlive(NodeId node) const {
+  return node == options_.self || (node != kNoNode && host_.Hears(node));
+}
+
+Completion<bool> Router::ProbeLeader(NodeId leader, ShardId group, const v1::ShardRequest& read) {
+  v1::ShardRequest empty;
+  empty.set_shard(read.shard());
+  empty.set_epoch(read.epoch());
+  empty.mutable_read()->set_read_ts(read.read().read_ts());
+  empty.mutable_read()->set_copied(read.read().copied());
+  Completion<bool> answered;
+  Spawn(Await(CallNode(leader, group, empty.SerializeAsString(), kSlowCallFor)),
+        [answered](const CallResult& answer) mutable {
+          v1::ShardResponse response;
+          if (answer.ok() && answer->status.ok() && response.ParseFromString(answer->body) &&
+              response.status() == v1::SHARD_OK) {
+            answered.Resolve(true);
+          }
+        });
+  return answered;
+}
+
+void Router::WatchRead(Timestamp ts, NodeId leader, Instant begun, Completion<CallResult> call) {
+  env_.scheduler.After(kPauseMax, "router.watch_read", [this, ts, leader, begun, call]() mutable {
+    if (call.resolved()) return;
+    const bool gone = !IsAlive(leader) && Now() - begun >= kSlowCallFor;
+    if (!gone && ReaderAt(ts) != Reader::kStopped) return WatchRead(ts, leader, begun, call);
+    call.Resolve(absl::UnavailableError("no answer in time"));
+  });
+}
+
+absl::Status Router::FailureOf(const CallResult& answer, ShardId group, NodeId asked) const {
+  if (!answer.ok()) return answer.status();
+  if (!answer->status.ok()) return absl::UnavailableError(answer->status.message());
+  const bool known = asked.value() < options_.peers.size();
+  return absl::UnavailableError(
+      absl::StrCat(GroupText(group), ": no leader at ",
+                   known ? options_.peers[asked.value()].name : "a new node"));
+}
+
 Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string body,
                                                      std::function<bool(const std::string&)> again,
-                                                     Patience patience) {
-  Instant deadline = env_.clock.Monotonic() + kSendFor;
+                                                     Patience patience,
+                                                     const v1::ShardRequest* read) {
+  const Instant first = Now();
+  const Timestamp read_ts(read != nullptr ? read->read().read_ts() : 0);
+  Instant deadline = first + kSendFor;
   absl::Status last;
   Duration pause = kPause;
   Duration slow_call_for = kSlowCallFor;
-  while (env_.clock.Monotonic() < deadline) {
+  bool silent = false;  // the last call has timed out
+  while (Now() < deadline) {
     const bool forgotten = GRAPHDB_BUGGIFY("cluster.leader_forgotten");
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
     const bool here = leader == options_.self;
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
-    const bool alive = here || (leader != kNoNode && helper == kNoNode && host_.Hears(leader));
-    const bool patient = alive && patience == Patience::kAtOnce;
-    const Instant begun = env_.clock.Monotonic();
+    const bool patient = IsAlive(leader) && helper == kNoNode && patience == Patience::kAtOnce;
+    const Instant begun = Now();
     Completion<CallResult> call =
         CallOnce(leader, helper, group, body, patient ? slow_call_for : kCallFor);
     // An election is likely, and a dead leader is not worth the whole wait.
@@ -164,25 +220,29 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
       call = Abandonable(std::move(call));
       FailIfLeaderChanges(&env_.scheduler, &host_, group, leader, call);
     }
+    Completion<bool> works;
+    if (silent && IsAlive(leader) && read != nullptr && ReaderAt(read_ts) == Reader::kWaiting) {
+      works = ProbeLeader(leader, group, *read);
+      call = Abandonable(std::move(call));
+      WatchRead(read_ts, leader, begun, call);
+    }
     CallResult answer = co_await call;
     const bool done = answer.ok() && answer->status.ok() && !again(answer->body);
     // A link is whole that brings any answer, a helper is good for the leader's.
     if (!here) detours_.Note(leader, helper, helper == kNoNode ? answer.ok() : done);
+    if (!here && works.resolved()) detours_.Note(leader, kNoNode, /*answered=*/true);
     if (done) co_return std::move(answer->body);
-    const Duration took = env_.clock.Monotonic() - begun;
+    const Duration took = Now() - begun;
     if (patient && took > kCallFor) deadline = deadline + (took - kCallFor);
     // The leader may still be working on the abandoned copies, and the next one queues behind them.
     if (patient && took >= slow_call_for) slow_call_for = slow_call_for * 2;
     if (patience == Patience::kAfterTimeout && took >= kCallFor) patience = Patience::kAtOnce;
-    if (!answer.ok()) {
-      last = answer.status();
-    } else if (!answer->status.ok()) {
-      last = absl::UnavailableError(answer->status.message());
-    } else {
-      const size_t asked = (helper != kNoNode ? helper : leader).value();
-      last = absl::UnavailableError(
-          absl::StrCat(GroupText(group), ": no leader at ",
-                       asked < options_.peers.size() ? options_.peers[asked].name : "a new node"));
+    last = FailureOf(answer, group, helper != kNoNode ? helper : leader);
+    silent = leader == kNoNode ? silent : took >= kCallFor && !(answer.ok() && answer->status.ok());
+    if (Now() - first >= kCallFor && ReaderAt(read_ts) == Reader::kStopped) break;
+    const bool alone = here && options_.peers.size() == 1 && Now() - first < kAloneFor;
+    if (silent && (alone || (works.resolved() && IsAlive(leader)))) {
+      deadline = std::max(deadline, Now() + (kSendFor - kCallFor));
     }
     (void)co_await Sleep(pause);
     pause = std::min(pause * 2, kPauseMax);
@@ -229,8 +289,11 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   };
   absl::StatusOr<std::string> body;
   Patience patience = request.has_read() ? Patience::kAfterTimeout : Patience::kNone;
+  // The pages of an image serve other statements too.
+  const v1::ShardRequest* const read =
+      request.has_read() && !request.read().has_image() ? &request : nullptr;
   do {  // ends with the resolution, which depends on this shard alone
-    body = co_await CallLeader(shard, request.SerializeAsString(), again, patience);
+    body = co_await CallLeader(shard, request.SerializeAsString(), again, patience, read);
     patience = Patience::kAtOnce;
   } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
   if (!body.ok() && response->status() == v1::SHARD_BUSY && !response->message().empty()) {
@@ -329,7 +392,7 @@ Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
 
 absl::StatusOr<std::string> Router::RunProgram(absl::string_view program,
                                                std::vector<graph::Node> nodes) {
-  return cypher::RunFragment(program, std::move(nodes), nullptr);
+  return cypher::RunFragmentBriefly(program, std::move(nodes));
 }
 
 Task<absl::StatusOr<txn::IdBlock>> Router::AllocateIds(uint32_t count) {

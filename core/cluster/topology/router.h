@@ -9,11 +9,14 @@
 //      request may safely be sent twice (core/txn/client/shard_client.h).
 //   2. Timestamps are asked for in batches of those already waiting; none is
 //      kept in stock.
+//   3. Silence ends a request after kSendFor, unless the leader is known to be merely busy: it
+//      answers an empty read while a statement waits for a large one, or it is the only node.
 //
 // Deterministic thread only.
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -58,6 +61,8 @@ class Router final : public txn::ShardClient {
   // For a read that its leader, although it is heard, did not answer at once. The time beyond
   // kCallFor does not count against kSendFor.
   static constexpr Duration kSlowCallFor = Duration::Milliseconds(1500);
+  // How long a node without peers waits for itself: the longest timeout of a statement.
+  static constexpr Duration kAloneFor = Duration::Seconds(600);
   // The scan of a large replica may take hours. The caller gives up sooner if the node is silent.
   static constexpr Duration kAskNodeForMax = Duration::Seconds(int64_t{48} * 3600);
   // Between two attempts: doubled each time, up to the longest.
@@ -67,6 +72,8 @@ class Router final : public txn::ShardClient {
   Router(const NodeOptions& options, env::Env& env, PeerLink& link, RouterHost& host);
 
   Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
+  void BeginReads(Timestamp ts, const absl::Status* stop) override { readers_.emplace(ts, stop); }
+  void EndReads(Timestamp ts, const absl::Status* stop) override;
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
   Task<absl::StatusOr<txn::TimestampBlock>> GetTimestampBlock(uint32_t spares) override;
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
@@ -113,7 +120,18 @@ class Router final : public txn::ShardClient {
   // Calls the leader of `group` until `again(body)` says that the answer is final.
   Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,
                                                std::function<bool(const std::string&)> again,
-                                               Patience patience = Patience::kNone);
+                                               Patience patience = Patience::kNone,
+                                               const v1::ShardRequest* read = nullptr);
+  bool IsAlive(NodeId node) const;
+  absl::Status FailureOf(const CallResult& answer, ShardId group, NodeId asked) const;
+
+  enum class Reader : uint8_t { kNone, kWaiting, kStopped };  // the statement behind a read
+  Reader ReaderAt(Timestamp ts) const;
+  // Sends `read` without anything to read, which a leader answers without a worker. The result is
+  // resolved only if it does.
+  Completion<bool> ProbeLeader(NodeId leader, ShardId group, const v1::ShardRequest& read);
+  // Ends a call that may wait very long once its statement has stopped or its leader is silent.
+  void WatchRead(Timestamp ts, NodeId leader, Instant begun, Completion<CallResult> call);
   Task<bool> FetchTimestamps();
 
   struct Waiter {
@@ -127,6 +145,7 @@ class Router final : public txn::ShardClient {
   PeerLink& link_;
   RouterHost& host_;
   Detours detours_;
+  std::multimap<Timestamp, const absl::Status*> readers_;
   std::vector<Waiter> waiting_;
   bool fetching_ = false;
   // Of the newest block of timestamps: its election mark, and its last timestamp.
