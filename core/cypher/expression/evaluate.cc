@@ -9,7 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/evaluate_internal.h"
+#include "core/cypher/expression/list_index.h"
 #include "core/cypher/expression/regex.h"
+#include "core/cypher/expression/remembered.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/expression/text_search.h"
 #include "core/cypher/expression/value_size.h"
@@ -28,26 +31,6 @@ absl::Status WrongType(absl::string_view message, const Datum& got) {
   return RuntimeError("TypeError", "InvalidArgumentType",
                       absl::StrCat(message, ", got ", WithArticle(got.kind())));
 }
-
-absl::StatusOr<Ternary> ToTernary(const Datum& value) {
-  if (value.is_null()) return Ternary::kUnknown;
-  if (value.is_boolean()) return FromBool(value.boolean());
-  return WrongType("expected a boolean", value);
-}
-
-// Empties the slot of a local variable at the end of its loop, so that the row does not keep a
-// value that is no longer counted.
-class LocalVariable {
- public:
-  explicit LocalVariable(Datum& slot) : slot_(slot) {}
-  ~LocalVariable() { slot_ = Datum(); }
-  LocalVariable(const LocalVariable&) = delete;
-  LocalVariable& operator=(const LocalVariable&) = delete;
-  void Set(Datum value) { slot_ = std::move(value); }
-
- private:
-  Datum& slot_;
-};
 
 // AND stops at the first false, OR at the first true; unknown goes on.
 Result EvaluateAndOr(const Expr& expr, Datum* row, EvalContext& context) {
@@ -113,15 +96,8 @@ Result EvaluateNegate(const Datum& value) {
 
 Result EvaluateIn(const Datum& item, const Datum& list, EvalContext& context) {
   if (list.is_null()) return list;
-  if (!list.is_list()) return WrongType("IN takes a list", list);
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.list().size()));
-  GRAPHDB_RETURN_IF_ERROR(CountComparison(context, item, list.list().size(), list));
-  Ternary found = Ternary::kFalse;
-  for (const Datum& candidate : list.list()) {
-    const Ternary one = Equals(item, candidate);
-    if (one == Ternary::kTrue) return ToDatum(one);
-    if (one == Ternary::kUnknown) found = one;
-  }
+  if (!list.is_list()) return ToDatum(Equals(item, list));  // it counts as a list of one item
+  GRAPHDB_ASSIGN_OR_RETURN(const Ternary found, ListContains(list, item, context));
   return ToDatum(found);
 }
 
@@ -315,136 +291,22 @@ Result EvaluateFunction(const Expr& expr, Datum* row, EvalContext& context) {
     args = many.data();
   }
   for (size_t i = 0; i < expr.args.size(); ++i) {
-    GRAPHDB_ASSIGN_OR_RETURN(args[i], Evaluate(*expr.args[i], row, context));
+    const Expr& arg = *expr.args[i];
+    // A stored list is copied each time that it is read.
+    const bool remembers = arg.kind == ExprKind::kProperty || (i == 0 && spec.searches);
+    GRAPHDB_ASSIGN_OR_RETURN(
+        args[i], remembers ? EvaluateRemembered(arg, row, context) : Evaluate(arg, row, context));
     if (args[i].is_null() && !spec.takes_null) return Datum();
     if (!args[i].is_null() && spec.first_value) return std::move(args[i]);
     // Texts are read to their end, lists are not: size() or head().
     if (args[i].is_string()) GRAPHDB_RETURN_IF_ERROR(CountCopy(context, args[i]));
   }
-  const size_t before = context.building;
-  GRAPHDB_ASSIGN_OR_RETURN(Datum result, CallFunction(spec, context, args, expr.args.size()));
-  if (spec.shares) return result;
-  GRAPHDB_RETURN_IF_ERROR(CountCopy(context, result));
-  GRAPHDB_RETURN_IF_ERROR(ReserveRest(result, before, context));
-  return result;
+  return CallAndCount(spec, args, expr.args.size(), context);
 }
 
 Result EvaluateCase(const Expr& expr, Datum* row, EvalContext& context) {
-  size_t at = 0;
-  Datum subject;
-  if (expr.has_subject) {
-    GRAPHDB_ASSIGN_OR_RETURN(subject, Evaluate(*expr.args[at++], row, context));
-  }
-  const size_t end = expr.args.size() - (expr.has_else ? 1 : 0);
-  for (; at < end; at += 2) {
-    Ternary taken = Ternary::kFalse;
-    if (expr.kind == ExprKind::kExtendedCase) {
-      const Datum* const outer = std::exchange(context.case_subject, &subject);
-      const absl::StatusOr<Ternary> passes = EvaluatePredicate(*expr.args[at], row, context);
-      context.case_subject = outer;
-      GRAPHDB_ASSIGN_OR_RETURN(taken, passes);
-    } else if (expr.has_subject) {
-      GRAPHDB_ASSIGN_OR_RETURN(const Datum when, Evaluate(*expr.args[at], row, context));
-      GRAPHDB_RETURN_IF_ERROR(CountComparison(context, subject, 1, when));
-      taken = Equals(subject, when);
-    } else {
-      GRAPHDB_ASSIGN_OR_RETURN(taken, EvaluatePredicate(*expr.args[at], row, context));
-    }
-    if (taken == Ternary::kTrue) return Evaluate(*expr.args[at + 1], row, context);
-  }
-  return expr.has_else ? Evaluate(*expr.args[end], row, context) : Result(Datum());
-}
-
-// The list of a comprehension or quantifier; nothing where it is null.
-absl::StatusOr<std::optional<Datum>> ListOfExpr(const Expr& expr, Datum* row,
-                                                EvalContext& context) {
-  GRAPHDB_ASSIGN_OR_RETURN(Datum list, Evaluate(expr, row, context));
-  if (list.is_null()) return std::optional<Datum>();
-  if (!list.is_list()) return WrongType("expected a list", list);
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.list().size()));
-  return std::optional<Datum>(std::move(list));
-}
-
-Result EvaluateListComprehension(const Expr& expr, Datum* row, EvalContext& context) {
-  if (expr.planned) return row[expr.result_slot];
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Datum> list,
-                           ListOfExpr(*expr.args[0], row, context));
-  if (!list.has_value()) return Datum();
-  DatumList items;
-  size_t bytes = 0;
-  LocalVariable variable(row[expr.slot]);
-  for (const Datum& item : list->list()) {
-    variable.Set(item);
-    if (expr.args[1] != nullptr) {
-      GRAPHDB_ASSIGN_OR_RETURN(const Ternary keep, EvaluatePredicate(*expr.args[1], row, context));
-      if (keep != Ternary::kTrue) continue;
-    }
-    if (expr.args[2] == nullptr) {
-      GRAPHDB_RETURN_IF_ERROR(Reserve(context, sizeof(Datum)));
-      items.push_back(item);
-    } else {
-      GRAPHDB_ASSIGN_OR_RETURN(Datum mapped, Evaluate(*expr.args[2], row, context));
-      GRAPHDB_RETURN_IF_ERROR(CountItem(mapped, context, &bytes));
-      items.push_back(std::move(mapped));
-    }
-  }
-  Datum result = Datum::List(std::move(items));
-  GRAPHDB_RETURN_IF_ERROR(CheckValue(result, context));
-  return result;
-}
-
-Datum Quantify(const std::string& name, size_t trues, size_t falses, size_t unknowns) {
-  const auto decide = [&](bool known, bool value) {
-    return known ? Datum::Boolean(value) : unknowns > 0 ? Datum() : Datum::Boolean(!value);
-  };
-  if (name == "all") return decide(falses > 0, false);
-  if (name == "any") return decide(trues > 0, true);
-  if (name == "none") return decide(trues > 0, false);
-  if (trues > 1) return Datum::Boolean(false);
-  return unknowns > 0 ? Datum() : Datum::Boolean(trues == 1);
-}
-
-Result EvaluateQuantifier(const Expr& expr, Datum* row, EvalContext& context) {
-  std::optional<Datum> list;
-  if (expr.planned) {
-    if (!row[expr.result_slot].is_null()) list = row[expr.result_slot];
-  } else {
-    GRAPHDB_ASSIGN_OR_RETURN(list, ListOfExpr(*expr.args[0], row, context));
-  }
-  if (!list.has_value()) return Datum();
-  size_t trues = 0;
-  size_t unknowns = 0;
-  LocalVariable variable(row[expr.slot]);
-  for (const Datum& item : list->list()) {
-    Ternary one = Ternary::kUnknown;
-    if (expr.planned) {
-      GRAPHDB_ASSIGN_OR_RETURN(one, ToTernary(item));
-    } else {
-      variable.Set(item);
-      GRAPHDB_ASSIGN_OR_RETURN(one, EvaluatePredicate(*expr.args[1], row, context));
-    }
-    if (one == Ternary::kTrue) ++trues;
-    if (one == Ternary::kUnknown) ++unknowns;
-  }
-  return Quantify(expr.name, trues, list->list().size() - trues - unknowns, unknowns);
-}
-
-Result EvaluateReduce(const Expr& expr, Datum* row, EvalContext& context) {
-  if (expr.planned) return row[expr.result_slot];
-  GRAPHDB_ASSIGN_OR_RETURN(Datum accumulator, Evaluate(*expr.args[0], row, context));
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Datum> list,
-                           ListOfExpr(*expr.args[1], row, context));
-  if (!list.has_value()) return Datum();
-  const size_t before = context.building;
-  LocalVariable so_far(row[expr.slot2]);
-  LocalVariable variable(row[expr.slot]);
-  for (const Datum& item : list->list()) {
-    so_far.Set(std::move(accumulator));
-    variable.Set(item);
-    GRAPHDB_ASSIGN_OR_RETURN(accumulator, Evaluate(*expr.args[2], row, context));
-    KeepOnly(accumulator, before, context);
-  }
-  return accumulator;
+  GRAPHDB_ASSIGN_OR_RETURN(const Expr* const branch, ChooseBranch(expr, row, context));
+  return branch != nullptr ? Evaluate(*branch, row, context) : Result(Datum());
 }
 
 Result EvaluateParameter(const Expr& expr, const EvalContext& context) {
@@ -457,8 +319,12 @@ Result EvaluateBinary(const Expr& expr, Datum* row, EvalContext& context) {
   if (expr.kind == ExprKind::kIndex && expr.args[0]->kind == ExprKind::kProperty) {
     return EvaluatePropertyIndex(expr, row, context);
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum left, Evaluate(*expr.args[0], row, context));
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum right, Evaluate(*expr.args[1], row, context));
+  const auto operand = [&](size_t i, ExprKind remembered_by) {
+    return expr.kind == remembered_by ? EvaluateRemembered(*expr.args[i], row, context)
+                                      : Evaluate(*expr.args[i], row, context);
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum left, operand(0, ExprKind::kIndex));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum right, operand(1, ExprKind::kIn));
   if (expr.kind == ExprKind::kIn) return EvaluateIn(left, right, context);
   if (expr.kind == ExprKind::kIndex) return EvaluateIndex(left, right, context);
   return EvaluateTextPredicate(expr.kind, left, right, context);
@@ -470,7 +336,7 @@ Result EvaluateUnary(const Expr& expr, Datum* row, EvalContext& context) {
     case ExprKind::kProperty:
       return PropertyOf(value, expr.name, context);
     case ExprKind::kNot: {
-      GRAPHDB_ASSIGN_OR_RETURN(const Ternary truth, ToTernary(value));
+      GRAPHDB_ASSIGN_OR_RETURN(const Ternary truth, TruthOfValue(value));
       return ToDatum(Not(truth));
     }
     case ExprKind::kNegate:
@@ -562,6 +428,48 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
 
 }  // namespace
 
+absl::StatusOr<Ternary> TruthOfValue(const Datum& value) {
+  if (value.is_null()) return Ternary::kUnknown;
+  if (value.is_boolean()) return FromBool(value.boolean());
+  return WrongType("expected a boolean", value);
+}
+
+absl::StatusOr<const Expr*> ChooseBranch(const Expr& expr, Datum* row, EvalContext& context) {
+  size_t at = 0;
+  Datum subject;
+  if (expr.has_subject) {
+    GRAPHDB_ASSIGN_OR_RETURN(subject, Evaluate(*expr.args[at++], row, context));
+  }
+  const size_t end = expr.args.size() - (expr.has_else ? 1 : 0);
+  for (; at < end; at += 2) {
+    Ternary taken = Ternary::kFalse;
+    if (expr.kind == ExprKind::kExtendedCase) {
+      const Datum* const outer = std::exchange(context.case_subject, &subject);
+      const absl::StatusOr<Ternary> passes = EvaluatePredicate(*expr.args[at], row, context);
+      context.case_subject = outer;
+      GRAPHDB_ASSIGN_OR_RETURN(taken, passes);
+    } else if (expr.has_subject) {
+      GRAPHDB_ASSIGN_OR_RETURN(const Datum when, Evaluate(*expr.args[at], row, context));
+      GRAPHDB_RETURN_IF_ERROR(CountComparison(context, subject, 1, when));
+      taken = Equals(subject, when);
+    } else {
+      GRAPHDB_ASSIGN_OR_RETURN(taken, EvaluatePredicate(*expr.args[at], row, context));
+    }
+    if (taken == Ternary::kTrue) return expr.args[at + 1].get();
+  }
+  return expr.has_else ? expr.args[end].get() : nullptr;
+}
+
+Result CallAndCount(const FunctionSpec& spec, const Datum* args, size_t count,
+                    EvalContext& context) {
+  const size_t before = context.building;
+  GRAPHDB_ASSIGN_OR_RETURN(Datum result, CallFunction(spec, context, args, count));
+  if (spec.shares) return result;
+  GRAPHDB_RETURN_IF_ERROR(CountCopy(context, result));
+  GRAPHDB_RETURN_IF_ERROR(ReserveRest(result, before, context));
+  return result;
+}
+
 Ternary CompareWith(Op op, const Datum& left, const Datum& right) {
   switch (op) {
     case Op::kEqual:
@@ -586,6 +494,10 @@ bool PassesLabelTest(const Expr& test, const std::vector<std::string>& labels) {
 }
 
 Result Evaluate(const Expr& expr, Datum* row, EvalContext& context) {
+  if (++context.spent >= context.interrupt_at) [[unlikely]] {
+    context.work += context.limits->interrupt_work;
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 0));
+  }
   const size_t before = context.building;
   Result result = Dispatch(expr, row, context);
   if (result.ok()) {
@@ -599,7 +511,7 @@ Result Evaluate(const Expr& expr, Datum* row, EvalContext& context) {
 
 absl::StatusOr<Ternary> EvaluatePredicate(const Expr& expr, Datum* row, EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(expr, row, context));
-  absl::StatusOr<Ternary> truth = ToTernary(value);
+  absl::StatusOr<Ternary> truth = TruthOfValue(value);
   if (!truth.ok()) return WithOffset(truth.status(), expr.begin);
   return truth;
 }

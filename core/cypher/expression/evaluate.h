@@ -6,6 +6,7 @@
 //   2. A status for which IsNeedsFetch holds is not an error: fetch
 //      EvalContext::wanted and evaluate again.
 //   3. EvalContext::building grows by the new memory that the result keeps.
+//   4. Every part of the expression counts as work (CountWork).
 //
 // Deterministic thread only.
 #pragma once

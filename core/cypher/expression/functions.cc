@@ -35,7 +35,9 @@ absl::StatusOr<Datum> CallFunction(const FunctionSpec& spec, EvalContext& contex
   if (!spec.binds) return spec.body(context, args, count);
   std::array<Datum, Signature::kArgumentsMax> values;
   std::copy_n(args, count, values.begin());
-  for (size_t i = 0; i < count && !spec.shares; ++i) {
+  for (size_t i = 0; i < count && !spec.shares && !spec.searches; ++i) {
+    // Many of these functions decode or normalize each character.
+    if (args[i].is_string()) GRAPHDB_RETURN_IF_ERROR(CountWork(context, args[i].string().size()));
     if (args[i].depth() == 0) continue;
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, args[i].MemoryBytes() / sizeof(Datum)));
   }
@@ -65,14 +67,12 @@ absl::StatusOr<uint64_t> Draw(EvalContext& context) {
 
 absl::Status CountWork(EvalContext& context, uint64_t items) {
   context.work += items;
-  if (context.work <= context.limits->expression_work_max) {
-    if (context.work <= context.work_allowed) return absl::OkStatus();
+  if (context.work > context.work_allowed) {
     context.postponed = true;
-    return absl::Status(absl::StatusCode::kDataLoss, "");  // as NeedsFetch
+    return Postponed();
   }
-  return LimitError("expression_work_max",
-                    absl::StrCat("the expressions walk more list items than expression_work_max = ",
-                                 context.limits->expression_work_max));
+  context.spent += items;
+  return context.spent < context.interrupt_at ? absl::OkStatus() : context.interrupt(context.owner);
 }
 
 absl::Status CountCopy(EvalContext& context, const Datum& value) {
@@ -136,6 +136,8 @@ std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeReco
       node.number != image::kNoNumber ? node.number : context.image->Find(node.node.id);
   return number == image::kNoNumber ? std::nullopt : std::optional(number);
 }
+
+absl::Status Postponed() { return absl::Status(absl::StatusCode::kDataLoss, ""); }
 
 bool IsNeedsFetch(const absl::Status& status) {
   return status.code() == absl::StatusCode::kDataLoss;

@@ -23,6 +23,8 @@ struct GraphImage;
 
 namespace graphdb::cypher {
 
+class ListIndexes;
+class RememberedValues;
 struct RegexCache;
 
 // What evaluation may use beside the row.
@@ -30,10 +32,15 @@ struct EvalContext {
   const DatumMap* parameters = nullptr;
   const Limits* limits = nullptr;
   Random* random = nullptr;
-  uint64_t work = 0;  // see Limits::expression_work_max; set back once per batch
+  uint64_t work = 0;  // that CountWork has counted; set back once per batch
   // Above it the evaluation is postponed as by NeedsFetch, so that it can move to a worker.
   uint64_t work_allowed = UINT64_MAX;
   bool postponed = false;
+  // All work so far, including one for each evaluated part of an expression. `interrupt` is called
+  // when it reaches `interrupt_at`, and raises that. Once it has failed, it fails every time.
+  uint64_t spent = 0;
+  uint64_t interrupt_at = UINT64_MAX;
+  absl::Status (*interrupt)(void* owner) = nullptr;
   // If set, it answers for the nodes that are not fetched.
   const image::GraphImage* image = nullptr;
   // Records that were asked for something nobody has fetched yet. Null if records are shared with
@@ -43,6 +50,9 @@ struct EvalContext {
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
   // Is told that the values under construction take `bytes`. An error ends the evaluation.
   absl::Status (*hold)(void* owner, size_t bytes) = nullptr;
+  // Is told that `list_indexes` and `remembered` grow or shrink, and may refuse the former. The
+  // owner may drop both whenever memory is reserved.
+  bool (*resize_caches)(void* owner, int64_t bytes) = nullptr;
   void* owner = nullptr;
   // The bytes of the new values of one row that no operator has charged yet, and how many of them
   // `hold` has allowed.
@@ -51,6 +61,11 @@ struct EvalContext {
   int64_t unix_ms = 0;                     // the present, for the whole statement
   std::map<int, const Datum*> outer_rows;  // of the subqueries that are running, by Query::number
   std::shared_ptr<RegexCache> regexes;
+  std::shared_ptr<ListIndexes> list_indexes;
+  std::shared_ptr<RememberedValues> remembered;
+  bool writes = false;
+  // If not 0, no record of an element changes while it has the same value.
+  uint64_t evaluation = 0;
   const Datum* case_subject = nullptr;  // of the innermost ExprKind::kExtendedCase
   uint64_t virtual_elements = 0;        // made so far; their ids count down from -1
 };
@@ -58,7 +73,9 @@ struct EvalContext {
 // 64 random bits.
 absl::StatusOr<uint64_t> Draw(EvalContext& context);
 
-// Counts `items` of work; LimitExceeded above expression_work_max.
+// Counts `items` of work, each about as much as copying an item of a list. This is where a
+// statement leaves the event loop, lets others have its worker, and learns that it has been
+// stopped. A loop that may take long must therefore call it as it goes, and return its error.
 absl::Status CountWork(EvalContext& context, uint64_t items);
 // Counts a value that is copied or read to its end: its items, or its text, a
 // byte of which is a fraction of an item.
@@ -90,6 +107,8 @@ absl::StatusOr<Datum> AllProperties(EvalContext& context, const Datum& value);
 absl::Status NeedsFetch(EvalContext& context, const NodeRef& node);
 // Likewise for a caller that can also use NodeRecord::stored.
 absl::Status NeedsRecord(EvalContext& context, const NodeRef& node);
+// The status of an evaluation that is to be repeated on a worker.
+absl::Status Postponed();
 bool IsNeedsFetch(const absl::Status& status);
 // The number of a node that is not fetched in EvalContext::image. Unset without an image.
 std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeRecord& node);
@@ -117,7 +136,8 @@ enum FunctionTrait : uint16_t {
   kLateTypes = 1 << 7,      // an argument of the wrong kind is an error only when it is evaluated
   kUnlisted = 1 << 8,       // the parser or a procedure calls it, and it is not documented
   kMakesElements = 1 << 9,  // that are not in the graph
-  kGuards = 1 << 10,  // it fails on purpose, so it sees only rows that all other conditions pass
+  kGuards = 1 << 10,    // it fails on purpose, so it sees only rows that all other conditions pass
+  kSearches = 1 << 15,  // it looks a value up in its first argument, as IN does
 };
 
 struct FunctionSpec {
@@ -138,6 +158,7 @@ struct FunctionSpec {
         unlisted((traits & kUnlisted) != 0),
         makes_elements((traits & kMakesElements) != 0),
         guards((traits & kGuards) != 0),
+        searches((traits & kSearches) != 0),
         clock((traits & kReadsClock) != 0       ? ClockUse::kAlways
               : (traits & kClockByDefault) != 0 ? ClockUse::kByDefault
                                                 : ClockUse::kNever) {}
@@ -157,6 +178,7 @@ struct FunctionSpec {
   bool unlisted;
   bool makes_elements;
   bool guards;
+  bool searches;
   ClockUse clock;
   FunctionKind kind = FunctionKind::kScalar;
   bool binds = false;  // see Bound

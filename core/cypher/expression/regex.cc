@@ -19,6 +19,8 @@ constexpr Threshold kPatternsKept{"regex-patterns", 8};
 constexpr int64_t kBytesPerPattern = 2 << 20;  // query.regex_bytes_max
 constexpr uint64_t kStepsPerItem = 64;         // a step is one byte in one state of the program
 constexpr uint64_t kItemsPerCompiledState = 16;
+// RE2 cannot be interrupted within one search.
+constexpr uint64_t kRegexStepsMax = 6'500'000'000;  // regex_steps_max
 
 }  // namespace
 
@@ -49,6 +51,13 @@ absl::StatusOr<const RE2*> Compile(const std::string& text, const std::string& p
         absl::StrCat("invalid regular expression (RE2 syntax): ", regex.error().substr(0, 200)));
   }
   const auto states = static_cast<uint64_t>(regex.ProgramSize());
+  if (text.size() * states > kRegexStepsMax) {
+    return LimitError(
+        "regex_steps_max",
+        absl::StrCat("a regular expression of ", states, " states on a string of ", text.size(),
+                     " bytes may take more steps than regex_steps_max = ", kRegexStepsMax,
+                     "; simplify it or split the string"));
+  }
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() * states / kStepsPerItem +
                                                  (known ? 0 : states * kItemsPerCompiledState)));
   return &regex;

@@ -47,9 +47,8 @@ class OnShards : public Operator {
       : Operator(context), plan_(plan), charge_(context) {}
 
   txn::AsyncOr<bool> Next(Batch* out) override {
-    if (!std::exchange(started_, true) && !Start()) {
-      local_ = plan_.local->Open(context_);
-      complete_ = true;
+    if (!std::exchange(started_, true)) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await EvaluateOnce(context_, [this] { return Start(); }));
     }
     while (true) {
       if (local_ != nullptr) {
@@ -71,8 +70,19 @@ class OnShards : public Operator {
   }
 
  private:
+  absl::Status Start() {
+    search_ = {};
+    const bool on_shards = MakeProgram();
+    if (context_.eval().postponed) return Postponed();
+    if (!on_shards) {
+      local_ = plan_.local->Open(context_);
+      complete_ = true;
+    }
+    return absl::OkStatus();
+  }
+
   // False if the shards cannot run it. The local plan then raises any error.
-  bool Start() {
+  bool MakeProgram() {
     if (context_.has_buffered_writes()) return false;
     // The gateway must know which relationships a transaction has read in order to validate it.
     if (plan_.expands && context_.validates_reads()) return false;

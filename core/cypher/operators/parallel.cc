@@ -85,7 +85,7 @@ class RangeTask : public ParallelTask {
   absl::Status AfterStep() override {
     GRAPHDB_RETURN_IF_ERROR(status_.value_or(absl::OkStatus()));
     reserved_.Clear();
-    return reserved_.Add(context_.memory_used());
+    return reserved_.Add(context_.memory_used() + context_.eval().building);
   }
 
   // The memory of the part passes to `whole`, which charges for it.
@@ -121,6 +121,9 @@ class RangeTask : public ParallelTask {
     options.yield_now = [this, &given] {
       return context_.memory_used() > reserved_.bytes() + kStepBytesMax() || given.slice_is_over();
     };
+    if (given.interrupt_step) {
+      options.interrupt = [this, &given](uint64_t) { return given.interrupt_step(*this); };
+    }
     options.yield = [this] { return Suspend(); };
     return options;
   }

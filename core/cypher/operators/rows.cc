@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/unwound_items.h"
 #include "core/cypher/runtime/columns/evaluate_columns.h"
 #include "core/cypher/value/error.h"
 
@@ -87,14 +88,14 @@ class Unwind : public Operator {
     out->Reset(plan_.width);
     const size_t most = context_.limits().batch_rows;
     while (out->rows() < most) {
-      if (at_ == list_.list().size()) {
+      if (items_.empty()) {
         // Rows that are ready go on before more are read.
         if (row_ + 1 >= rows_.rows() && !out->empty()) break;
         GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance());
         if (!more) co_return false;
         continue;
       }
-      out->Add(rows_.row(row_))[plan_.slot] = list_.list()[at_++];
+      out->Add(rows_.row(row_))[plan_.slot] = items_.Take();
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(out->rows()));
     co_return true;
@@ -104,47 +105,41 @@ class Unwind : public Operator {
   // To the list of the next row. One list is held at a time.
   txn::AsyncOr<bool> Advance() {
     charge_.Clear();
-    list_ = empty_;
-    at_ = 0;
+    items_ = UnwoundItems();
     if (++row_ >= rows_.rows()) {
       row_ = 0;
       GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
       if (!more) co_return false;
     }
     while (true) {
-      absl::StatusOr<Datum> value = context_.Postponable(
-          [this] { return Evaluate(*plan_.list, rows_.row(row_), context_.eval()); });
-      if (value.ok()) {
-        list_ = ToList(*std::move(value));
+      absl::StatusOr<UnwoundItems> items = ItemsOfRow(row_);
+      if (items.ok()) {
+        items_ = *std::move(items);
         break;
       }
-      if (!IsNeedsFetch(value.status())) co_return value.status();
+      if (!IsNeedsFetch(items.status())) co_return items.status();
       // The rows after this one will ask likewise: fetch for all of them.
       for (size_t i = row_ + 1; i < rows_.rows() && !context_.eval().postponed; ++i) {
-        (void)context_.Postponable(
-            [this, i] { return Evaluate(*plan_.list, rows_.row(i), context_.eval()); });
+        (void)ItemsOfRow(i);
       }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
     }
-    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(list_.MemoryBytes()));
+    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(items_.MemoryBytes()));
     co_return true;
   }
 
-  // Null unwinds to nothing, any other value to itself.
-  static Datum ToList(Datum value) {
-    if (value.is_null()) return Datum::List({});
-    return value.is_list() ? value : Datum::List({std::move(value)});
+  absl::StatusOr<UnwoundItems> ItemsOfRow(size_t row) {
+    return context_.Postponable(
+        [&] { return UnwoundItems::Of(*plan_.list, rows_.row(row), context_.eval()); });
   }
 
   const UnwindNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;    // of rows_
-  MemoryCharge charge_;  // of list_
+  MemoryCharge charge_;  // of items_
   Batch rows_;
   size_t row_ = 0;
-  const Datum empty_ = Datum::List({});
-  Datum list_ = empty_;
-  size_t at_ = 0;
+  UnwoundItems items_;
 };
 
 class Paginate : public Operator {
@@ -155,7 +150,7 @@ class Paginate : public Operator {
   txn::AsyncOr<bool> Next(Batch* out) override {
     if (!started_) {
       started_ = true;
-      GRAPHDB_CO_RETURN_IF_ERROR(Start());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await EvaluateOnce(context_, [this] { return Start(); }));
     }
     // A writing clause below does all its work when it is first asked, and does it
     // even if nobody wants its rows.

@@ -14,6 +14,9 @@
 namespace graphdb::cypher {
 namespace {
 
+// Comparisons of larger keys count as work.
+constexpr size_t kPlainSortKeyBytesMax = 4096;
+
 // Every batch becomes a run of sorted rows, and Take merges them: however many rows there are, one
 // event works on few. Rows with equal keys stay in the order in which they came.
 class SortedRows : public RowConsumer {
@@ -53,6 +56,7 @@ class SortedRows : public RowConsumer {
   }
 
   bool empty() const { return runs_.empty(); }
+  bool has_large_keys() const { return has_large_keys_; }
 
   // Removes the first rows, and adds them to `out` with their keys.
   void Take(size_t most, Columns* out) {
@@ -102,8 +106,23 @@ class SortedRows : public RowConsumer {
   }
 
   bool Before(size_t a, size_t b) const {
+    if (has_large_keys_ && !CountComparisonOfKeys()) return false;
     const int order = Order(rows_, a, b);
     return order != 0 ? order < 0 : a < b;
+  }
+
+  // Returns false from the moment that the statement has been stopped. No row then sorts before
+  // another, which ends the algorithms soon, and the next call of Work reports the stop.
+  bool CountComparisonOfKeys() const {
+    return CountWork(context_.eval(), kPlainSortKeyBytesMax / sizeof(Datum)).ok();
+  }
+
+  void NoteLargeKeys(const Columns& rows) {
+    for (size_t k = 0; k < plan_.keys.size(); ++k) {
+      for (const Datum& key : rows.slots[plan_.width + k].datums) {
+        has_large_keys_ |= key.address() != nullptr && key.MemoryBytes() > kPlainSortKeyBytesMax;
+      }
+    }
   }
 
   Picks BeforeBound(const Columns& rows) const {
@@ -112,6 +131,7 @@ class SortedRows : public RowConsumer {
     Picks picks;
     const auto pick = [&](auto is_behind) {
       for (uint32_t row = 0; row < rows.rows; ++row) {
+        if (has_large_keys_ && !CountComparisonOfKeys()) return;
         if (!is_behind(row) && Order(rows, row, bound_) < 0) picks.push_back(row);
       }
     };
@@ -134,6 +154,8 @@ class SortedRows : public RowConsumer {
 
   Task<absl::Status> AddRun(Columns& rows, bool sorted) {
     const size_t work = rows.rows;
+    NoteLargeKeys(rows);
+    if (has_large_keys()) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
     if (has_enough_) rows.Keep(BeforeBound(rows));
     if (rows.rows > 0) {
       GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(rows.MemoryBytes() + rows.rows * sizeof(uint32_t)));
@@ -183,6 +205,7 @@ class SortedRows : public RowConsumer {
   std::vector<Run> runs_;
   bool has_enough_ = false;  // a row is wanted only if it sorts before the one at bound_
   size_t bound_ = 0;
+  bool has_large_keys_ = false;
 };
 
 class Sort : public ColumnOperator {
@@ -198,6 +221,7 @@ class Sort : public ColumnOperator {
       rows_ = std::make_unique<SortedRows>(context_, plan_, wanted_);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await Read());
     }
+    if (rows_->has_large_keys()) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
     out->Reset(plan_.width + plan_.keys.size());
     rows_->Take(context_.limits().batch_rows, out);
     out->slots.resize(plan_.width);

@@ -20,6 +20,10 @@ constexpr Threshold kUndecodedBytesMax{"undecoded-bytes", 512};
 // Only the simulator lowers it below Limits::adjacency_bytes_max.
 constexpr Threshold kBufferBytesMax{"buffer-bytes", SIZE_MAX};
 
+// A statement yields after so much expression work, however few rows it has had.
+constexpr uint64_t kSpentPerYield = 200'000;
+constexpr size_t kCacheShareOfMemory = 4;
+
 ExecuteOptions WithBufferLimit(ExecuteOptions options) {
   uint64_t& bytes = options.limits.adjacency_bytes_max;
   bytes = std::min<uint64_t>(bytes, kBufferBytesMax());
@@ -57,17 +61,12 @@ void Batch::Keep(const std::vector<bool>& flags) {
 }
 
 size_t Batch::MemoryBytes(const Batch* before) const {
-  const auto is_shared = [](const Datum& a, const Datum& b) {
-    if (a.kind() != b.kind()) return false;
-    if (a.is_list()) return &a.list() == &b.list();
-    return a.is_map() ? &a.map() == &b.map() : a.is_string() && &a.string() == &b.string();
-  };
   const bool follows = before != nullptr && !before->empty() && before->width_ == width_;
   const Datum* above = follows ? before->row(before->rows_ - 1) : nullptr;
   size_t total = cells_.size() * sizeof(Datum);
   for (size_t i = 0; i < rows_; above = row(i++)) {
     for (size_t slot = 0; slot < width_; ++slot) {
-      if (above == nullptr || !is_shared(row(i)[slot], above[slot]))
+      if (above == nullptr || !row(i)[slot].SharesWith(above[slot]))
         total += row(i)[slot].MemoryBytes();
     }
   }
@@ -93,6 +92,12 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.hold = [](void* owner, size_t bytes) {
     return static_cast<ExecutionContext*>(owner)->HoldBuilding(bytes);
   };
+  eval_.resize_caches = [](void* owner, int64_t bytes) {
+    return static_cast<ExecutionContext*>(owner)->ResizeCaches(bytes);
+  };
+  eval_.interrupt = [](void* owner) { return static_cast<ExecutionContext*>(owner)->Interrupt(); };
+  eval_.interrupt_at = options_.limits.interrupt_work;
+  eval_.writes = writes;
 }
 
 ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOptions options)
@@ -118,6 +123,7 @@ ExecutionContext::Nested::~Nested() {
 }
 
 void ExecutionContext::Nested::Swap() {
+  context_.DropCaches();  // they refer to expressions of a plan that may go
   std::swap(parameters_, context_.eval_.parameters);
   std::swap(arguments_, context_.arguments_);
   std::swap(outer_rows_, context_.eval_.outer_rows);
@@ -197,6 +203,7 @@ size_t ExecutionContext::BytesOf(const RelationshipRef& record) const {
 }
 
 Task<absl::Status> ExecutionContext::FetchWanted() {
+  GRAPHDB_CO_RETURN_IF_ERROR(interrupted_);
   if (eval_.wanted == nullptr) co_return absl::UnimplementedError("a task cannot fetch nodes");
   const std::vector<NodeRef> wanted = std::exchange(wanted_, {});
   for (const NodeRef& node : wanted) {
@@ -255,6 +262,7 @@ void ExecutionContext::WantWhole(const NodeRef& node) {
 }
 
 void ExecutionContext::WantAll(const Datum& value) {
+  if (!value.HoldsElements()) return;
   switch (value.kind()) {
     case Datum::Kind::kNode:
       WantWhole(value.node());
@@ -273,17 +281,26 @@ void ExecutionContext::WantAll(const Datum& value) {
   }
 }
 
+absl::Status ExecutionContext::Interrupt() {
+  const uint64_t work = eval_.spent - std::exchange(spent_at_interrupt_, eval_.spent);
+  if (interrupted_.ok() && options_.interrupt) interrupted_ = options_.interrupt(work);
+  eval_.interrupt_at = interrupted_.ok() ? eval_.spent + options_.limits.interrupt_work : 0;
+  return interrupted_;
+}
+
 Task<absl::Status> ExecutionContext::Work(size_t rows) {
+  GRAPHDB_CO_RETURN_IF_ERROR(interrupted_);
   eval_.work = 0;
   ends_.Clear();
   DropBuilt();
-  if (memory_used_ > options_.limits.memory_bytes_max) co_return OutOfMemory();
-  if (options_.hold_memory) GRAPHDB_CO_RETURN_IF_ERROR(options_.hold_memory(memory_used_));
+  GRAPHDB_CO_RETURN_IF_ERROR(MakeRoom(0, 0));
   work_ += rows;
-  const bool due =
-      work_ >= options_.limits.yield_rows || (options_.yield_now && options_.yield_now());
+  const bool due = work_ >= options_.limits.yield_rows ||
+                   (options_.work_allowance && eval_.spent - spent_at_yield_ > kSpentPerYield) ||
+                   (options_.yield_now && options_.yield_now());
   if (!due) co_return absl::OkStatus();
   work_ = 0;
+  spent_at_yield_ = eval_.spent;
   if (!options_.yield) co_return absl::OkStatus();
   absl::Status status = co_await options_.yield();
   co_return status;
@@ -310,18 +327,46 @@ absl::Status ExecutionContext::OutOfMemory() const {
                                  options_.limits.memory_bytes_max, " bytes"));
 }
 
-absl::Status ExecutionContext::HoldBuilding(size_t bytes) const {
-  if (bytes > options_.building_bytes_max) return OutOfMemory();
-  return options_.hold_memory ? options_.hold_memory(memory_used_ + bytes) : absl::OkStatus();
+absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
+  const auto hold = [&] {
+    const size_t most = options_.limits.memory_bytes_max;
+    if (memory_used_ > most || kept > most - memory_used_) return OutOfMemory();
+    if (!options_.hold_memory) return absl::OkStatus();
+    return options_.hold_memory(memory_used_ + kept + building);
+  };
+  absl::Status status = hold();
+  if (status.ok() || cache_bytes_ == 0) return status;
+  DropCaches();
+  return hold();
+}
+
+absl::Status ExecutionContext::HoldBuilding(size_t bytes) {
+  return bytes > options_.building_bytes_max ? OutOfMemory() : MakeRoom(0, bytes);
+}
+
+bool ExecutionContext::ResizeCaches(int64_t bytes) {
+  const auto change = static_cast<size_t>(bytes);  // the sums wrap around if it is negative
+  if (bytes > 0) {
+    const size_t most = options_.limits.memory_bytes_max;
+    const size_t used = memory_used_ + change;
+    if (cache_bytes_ + change > most / kCacheShareOfMemory || used > most) return false;
+    const size_t building = std::max(eval_.building, eval_.building_held);
+    if (options_.hold_memory && !options_.hold_memory(used + building).ok()) return false;
+  }
+  cache_bytes_ += change;
+  Keep(change);
+  return true;
+}
+
+void ExecutionContext::DropCaches() {
+  eval_.list_indexes.reset();
+  eval_.remembered.reset();
+  Release(std::exchange(cache_bytes_, 0));
 }
 
 absl::Status ExecutionContext::Charge(size_t bytes) {
-  const size_t most = options_.limits.memory_bytes_max;
-  if (memory_used_ > most || bytes > most - memory_used_) return OutOfMemory();
   const size_t building = eval_.building - std::min(eval_.building, bytes);
-  if (options_.hold_memory) {
-    GRAPHDB_RETURN_IF_ERROR(options_.hold_memory(memory_used_ + bytes + building));
-  }
+  GRAPHDB_RETURN_IF_ERROR(MakeRoom(bytes, building));
   eval_.building = eval_.building_held = building;
   memory_used_ += bytes;
   memory_peak_ = std::max(memory_peak_, memory_used_);

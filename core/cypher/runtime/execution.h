@@ -30,6 +30,7 @@
 #include "absl/status/status.h"
 #include "core/base/check.h"
 #include "core/base/lookup_map.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/api/query.h"
 #include "core/cypher/expression/functions.h"
 #include "core/cypher/value/datum.h"
@@ -60,8 +61,8 @@ class Batch {
   void AddNulls(size_t rows) { cells_.resize((rows_ += rows) * width_); }
   // Keeps the rows whose flag is set.
   void Keep(const std::vector<bool>& flags);
-  // A list, map or string that a row shares with the row before it is not counted again. `before`
-  // is a batch that the caller also holds, and whose last row precedes this one's first.
+  // A value that a row shares with the row before it is not counted again. `before` is a batch that
+  // the caller also holds, and whose last row precedes this one's first.
   size_t MemoryBytes(const Batch* before = nullptr) const;
   size_t CellBytes() const { return cells_.size() * sizeof(Datum); }
 
@@ -140,13 +141,18 @@ class ExecutionContext {
   // To be awaited once per batch of `rows` rows: yields, and stops a statement
   // that was killed.
   Task<absl::Status> Work(size_t rows);
+  // Continues on a worker, for work that cannot be postponed. It lasts until the next use of the
+  // transaction.
+  Task<absl::Status> LeaveLoop() { return Work(options_.work_allowance ? limits().yield_rows : 0); }
   // Returns evaluate(). Expressions that need more work than ExecuteOptions::work_allowance fail in
   // it as if they needed a fetch, and succeed after FetchWanted.
   template <typename F>
   auto Postponable(const F& evaluate) {
     if (options_.work_allowance) eval_.work_allowed = options_.work_allowance();
     DropBuilt();
+    eval_.evaluation = ++evaluations_;
     auto result = evaluate();
+    eval_.evaluation = 0;
     DropBuilt();
     eval_.work_allowed = UINT64_MAX;
     return result;
@@ -204,7 +210,12 @@ class ExecutionContext {
   void WantWhole(const NodeRef& node);
   // startNode() and endNode(): the same record when the row is evaluated again.
   NodeRef EndById(ElementId id);
-  absl::Status HoldBuilding(size_t bytes) const;
+  absl::Status Interrupt();
+  // Makes sure of room for `kept` more bytes and for `building`, if need be by dropping the caches.
+  absl::Status MakeRoom(size_t kept, size_t building);
+  absl::Status HoldBuilding(size_t bytes);
+  bool ResizeCaches(int64_t bytes);
+  void DropCaches();
   absl::Status OutOfMemory() const;
 
   txn::GraphTransaction& transaction_;
@@ -219,7 +230,12 @@ class ExecutionContext {
   std::map<int, Argument> arguments_;
   size_t memory_used_ = 0;
   size_t memory_peak_ = 0;
+  size_t cache_bytes_ = 0;  // a part of memory_used_
   size_t work_ = 0;
+  uint64_t spent_at_yield_ = 0;      // EvalContext::spent
+  uint64_t spent_at_interrupt_ = 0;  // likewise
+  absl::Status interrupted_;
+  uint64_t evaluations_ = 0;
   uint32_t nested_ = 0;
   size_t running_ = 0;
   std::optional<int64_t> switched_at_;
@@ -258,25 +274,29 @@ class MemoryCharge {
 template <typename F>
 Task<absl::Status> ForEachRow(ExecutionContext& context, size_t count, F f) {
   std::vector<size_t> again;
-  for (size_t i = 0; i < count; ++i) {
-    absl::Status status = context.Postponable([&] { return f(i); });
-    if (status.ok()) continue;
-    if (!IsNeedsFetch(status)) co_return status;
-    again.push_back(i);
-  }
-  while (!again.empty()) {
-    absl::Status fetched = co_await context.FetchWanted();
-    if (!fetched.ok()) co_return fetched;
-    std::vector<size_t> rest;
-    for (const size_t i : again) {
+  // Once one row has been postponed, the others wait for the worker too.
+  const auto attempt = [&](size_t i) {
+    if (again.empty() || !context.eval().postponed) {
       absl::Status status = context.Postponable([&] { return f(i); });
-      if (status.ok()) continue;
-      if (!IsNeedsFetch(status)) co_return status;
-      rest.push_back(i);
+      if (!IsNeedsFetch(status)) return status;
     }
-    again = std::move(rest);
+    again.push_back(i);
+    return absl::OkStatus();
+  };
+  for (size_t i = 0; i < count; ++i) GRAPHDB_CO_RETURN_IF_ERROR(attempt(i));
+  while (!again.empty()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await context.FetchWanted());
+    const std::vector<size_t> rows = std::exchange(again, {});
+    for (const size_t i : rows) GRAPHDB_CO_RETURN_IF_ERROR(attempt(i));
   }
   co_return absl::OkStatus();
+}
+
+// The same for expressions that belong to no row. Outside these two and Postponable, an expression
+// would stay on the event loop however long it takes.
+template <typename F>
+Task<absl::Status> EvaluateOnce(ExecutionContext& context, F f) {
+  return ForEachRow(context, 1, [f](size_t) { return f(); });
 }
 
 }  // namespace graphdb::cypher

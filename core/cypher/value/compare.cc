@@ -265,6 +265,7 @@ Ternary Compare(Comparison op, const Datum& a, const Datum& b) {
 
 int OrderCompare(const Datum& a, const Datum& b) {
   if (const int c = ThreeWay(OrderRank(a), OrderRank(b)); c != 0) return c;
+  if (!a.is_number() && a.SharesWith(b)) return 0;
   switch (a.kind()) {
     case Datum::Kind::kNull:
       return 0;

@@ -21,6 +21,7 @@ constexpr int kTextDepthMax = 200;
 constexpr size_t kBytesMax = size_t{1} << 40;
 
 constexpr size_t kTemporalOrPointBytes = 96;
+constexpr size_t kEntryCellBytes = 96;
 
 size_t BytesOf(const graph::PropertyMap& properties);
 
@@ -173,43 +174,103 @@ void AppendText(const Datum& datum, int depth, std::string& out) {
 
 }  // namespace
 
-struct Datum::ListData {
-  DatumList items;
-  uint32_t depth;
-  size_t bytes;
+// What a list or map knows of its parts.
+struct Datum::Summary {
+  void Add(const Datum& part, size_t cell_bytes) {
+    depth = std::max(depth, 1 + part.depth());
+    holds_elements = holds_elements || part.HoldsElements();
+    bytes = std::min(kBytesMax, bytes + cell_bytes + part.MemoryBytes());
+  }
+
+  size_t bytes = 0;
+  uint32_t depth = 1;
+  bool holds_elements = false;
 };
-struct Datum::MapData {
+struct Datum::ListData : Summary {
+  DatumList items;
+};
+struct Datum::MapData : Summary {
   DatumMap items;
-  uint32_t depth;
-  size_t bytes;
+  uint64_t changes = 0;
 };
 
 Datum Datum::String(std::string v) {
-  return Datum(Rep(std::in_place_index<4>, std::make_shared<const std::string>(std::move(v))));
+  return Datum(Rep(std::in_place_index<4>, std::make_shared<std::string>(std::move(v))));
 }
 Datum Datum::OfBytes(std::string v) {
   return Datum(Rep(std::in_place_index<5>, std::make_shared<const std::string>(std::move(v))));
 }
 Datum Datum::List(DatumList v) {
-  uint32_t depth = 1;
-  size_t bytes = 40;
-  for (const Datum& item : v) {
-    depth = std::max(depth, 1 + item.depth());
-    bytes = std::min(kBytesMax, bytes + sizeof(Datum) + item.MemoryBytes());
-  }
-  return Datum(Rep(std::in_place_index<6>,
-                   std::make_shared<const ListData>(ListData{std::move(v), depth, bytes})));
+  Summary summary{.bytes = 40};
+  for (const Datum& item : v) summary.Add(item, sizeof(Datum));
+  return Datum(
+      Rep(std::in_place_index<6>, std::make_shared<ListData>(ListData{summary, std::move(v)})));
 }
 Datum Datum::Map(DatumMap v) {
-  uint32_t depth = 1;
-  size_t bytes = 64;
-  for (const auto& [key, item] : v) {
-    depth = std::max(depth, 1 + item.depth());
-    bytes = std::min(kBytesMax, bytes + 96 + key.size() + item.MemoryBytes());
-  }
-  return Datum(Rep(std::in_place_index<7>,
-                   std::make_shared<const MapData>(MapData{std::move(v), depth, bytes})));
+  Summary summary{.bytes = 64};
+  for (const auto& [key, item] : v) summary.Add(item, kEntryCellBytes + key.size());
+  return Datum(
+      Rep(std::in_place_index<7>, std::make_shared<MapData>(MapData{summary, std::move(v)})));
 }
+
+bool Datum::HoldsElements() const {
+  if (is_list()) return Get<6>()->holds_elements;
+  return is_map() ? Get<7>()->holds_elements : is_node() || is_relationship() || is_path();
+}
+
+const void* Datum::address() const {
+  if (is_string()) return Get<4>().get();
+  if (is_list()) return Get<6>().get();
+  return is_map() ? Get<7>().get() : nullptr;
+}
+
+bool Datum::SharesWith(const Datum& other) const {
+  if (kind() != other.kind()) return false;
+  if (is_node()) return node() == other.node();
+  if (is_relationship()) return relationship() == other.relationship();
+  return address() != nullptr && address() == other.address();
+}
+
+std::weak_ptr<const void> Datum::PinAddress() const {
+  if (is_string()) return Get<4>();
+  if (is_list()) return Get<6>();
+  if (is_map()) return Get<7>();
+  return {};
+}
+
+uint64_t Datum::revision() const {
+  if (is_map()) return Get<7>()->changes;
+  return is_list() ? list().size() : is_string() ? string().size() : 0;
+}
+
+bool Datum::IsSoleHolder() const {
+  if (is_string()) return Get<4>().use_count() == 1;
+  return is_list() ? Get<6>().use_count() == 1 : is_map() && Get<7>().use_count() == 1;
+}
+
+void Datum::AppendToString(absl::string_view text) {
+  GRAPHDB_CHECK(IsSoleHolder()) << "a shared string cannot change";
+  Get<4>()->append(text.data(), text.size());
+}
+
+void Datum::AppendItem(Datum item) {
+  GRAPHDB_CHECK(IsSoleHolder()) << "a shared list cannot change";
+  ListData& data = *Get<6>();
+  data.Add(item, sizeof(Datum));
+  data.items.push_back(std::move(item));
+}
+
+void Datum::SetEntry(const std::string& key, Datum value) {
+  GRAPHDB_CHECK(IsSoleHolder()) << "a shared map cannot change";
+  MapData& data = *Get<7>();
+  const auto [entry, is_new] = data.items.try_emplace(key);
+  // The record of an element may have grown since it was added.
+  data.bytes -= std::min(data.bytes, entry->second.MemoryBytes());
+  data.Add(value, is_new ? kEntryCellBytes + key.size() : 0);
+  entry->second = std::move(value);
+  ++data.changes;
+}
+
 const DatumList& Datum::list() const { return Get<6>()->items; }
 const DatumMap& Datum::map() const { return Get<7>()->items; }
 uint32_t Datum::depth() const {

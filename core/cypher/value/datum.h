@@ -6,7 +6,8 @@
 // SET or DELETE is seen by all of them.
 //
 // Invariants:
-//   1. A list or map behind a Datum never changes; an element record may.
+//   1. A string, list or map changes only through its sole holder, and a string or list only at its
+//      end. An element record may change at any time.
 //   2. A path has one more node than relationships.
 //
 // Value type; deterministic thread only (records are shared).
@@ -135,17 +136,36 @@ class Datum {
   // again at each of them. Lists and maps know it from when they were made.
   size_t MemoryBytes() const;
 
+  // Whether it is or contains a node, a relationship or a path.
+  bool HoldsElements() const;
+
+  // The content of a string, list or map, which copies share. Null for the other kinds.
+  const void* address() const;
+  // Whether both are copies of one string, list or map, or hold the same record.
+  bool SharesWith(const Datum& other) const;
+  // While the result lives, no other content gets the address. It does not count as a holder.
+  std::weak_ptr<const void> PinAddress() const;
+  // It differs after each of the changes below that had an effect.
+  uint64_t revision() const;
+
+  // Whether it is a string, list or map of which no copy exists. The next three require that.
+  bool IsSoleHolder() const;
+  void AppendToString(absl::string_view text);
+  void AppendItem(Datum item);
+  void SetEntry(const std::string& key, Datum value);
+
   // As the TCK writes results: 'text', [1, 2], {a: 1}, (:A {x: 1}), [:T], <(a)-[:T]->(b)>.
   // A temporal value is written as a quoted text.
   std::string ToString() const;
 
  private:
+  struct Summary;
   struct ListData;
   struct MapData;
   using Rep =
-      std::variant<std::monostate, bool, int64_t, double, std::shared_ptr<const std::string>,
-                   std::shared_ptr<const std::string>, std::shared_ptr<const ListData>,
-                   std::shared_ptr<const MapData>, NodeRef, RelationshipRef, PathRef,
+      std::variant<std::monostate, bool, int64_t, double, std::shared_ptr<std::string>,
+                   std::shared_ptr<const std::string>, std::shared_ptr<ListData>,
+                   std::shared_ptr<MapData>, NodeRef, RelationshipRef, PathRef,
                    std::shared_ptr<const graph::Temporal>, std::shared_ptr<const graph::Point>>;
   explicit Datum(Rep rep) : rep_(std::move(rep)) {}
   template <size_t kIndex>

@@ -19,16 +19,14 @@ struct Limits {
   uint64_t result_rows_max = 10'000'000;
   uint64_t memory_bytes_max = 512ull << 20;
   uint64_t list_items_max = 2'000'000;  // of one list that an expression builds
-  // List items that the expressions of one batch of rows walk or copy; a text
-  // counts by its length (CountCopy).
-  uint64_t expression_work_max = 100'000'000;
   uint64_t string_bytes_max = 64u << 20;
   // Relationships that one operator keeps so as not to read them again. It is not an error to
   // exceed it: the operator reads in smaller parts.
   uint64_t adjacency_bytes_max = 16u << 20;
   uint32_t batch_rows = 1024;
-  uint32_t yield_rows = 4096;  // rows between two calls of the yield hook
-  uint32_t task_rows = 8192;   // rows of work that are worth a parallel task
+  uint32_t yield_rows = 4096;      // rows between two calls of the yield hook
+  uint64_t interrupt_work = 4096;  // expression work between two calls of the interrupt hook
+  uint32_t task_rows = 8192;       // rows of work that are worth a parallel task
 };
 
 }  // namespace graphdb::cypher

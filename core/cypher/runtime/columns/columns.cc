@@ -54,10 +54,6 @@ std::optional<uint64_t> WordFor(const Datum& value, const image::GraphImage* ima
   return number == image::kNoNumber ? std::nullopt : std::optional<uint64_t>(number);
 }
 
-bool IsSameList(const Datum& a, const Datum& b) {
-  return a.is_list() && b.is_list() && &a.list() == &b.list();
-}
-
 }  // namespace
 
 Picks RowRange(size_t begin, size_t end) {
@@ -163,7 +159,7 @@ void Column::Pack(const image::GraphImage* of_elements) {
 size_t Column::ValueBytes() const {
   size_t bytes = 0;
   for (size_t row = 0; row < datums.size(); ++row) {
-    if (row == 0 || !IsSameList(datums[row], datums[row - 1])) bytes += datums[row].MemoryBytes();
+    if (row == 0 || !datums[row].SharesWith(datums[row - 1])) bytes += datums[row].MemoryBytes();
   }
   return bytes;
 }

@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/remembered.h"
 #include "core/cypher/runtime/columns/kernels.h"
 #include "core/cypher/runtime/columns/list_sets.h"
 
@@ -162,7 +163,8 @@ class KernelEvaluator {
     const Column* const items = Compute(*expr.args[0]);
     if (items == nullptr) return nullptr;
     if (IsSameOnAllRows(*expr.args[1])) {
-      const absl::StatusOr<Datum> list = Constant(*expr.args[1]);
+      const absl::StatusOr<Datum> list = context_.Postponable(
+          [&] { return EvaluateRemembered(*expr.args[1], nullptr, context_.eval()); });
       return list.ok() ? Keep(context_.list_sets().In(*items, *list, rows_)) : nullptr;
     }
     const Column* const lists = Compute(*expr.args[1]);
@@ -284,6 +286,8 @@ Task<absl::Status> EvaluateColumn(ExecutionContext& context, const Expr& expr, c
   RowWindow window(expr, rows);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context, rows.rows, [&](size_t i) -> absl::Status {
     GRAPHDB_ASSIGN_OR_RETURN(values->datums[i], Evaluate(expr, window.At(i), context.eval()));
+    // A value that many rows share, such as a parameter, takes its memory once.
+    if (i > 0 && values->datums[i].SharesWith(values->datums[i - 1])) return absl::OkStatus();
     const size_t bytes = values->datums[i].MemoryBytes();
     return bytes == 0 ? absl::OkStatus() : charge.Add(bytes);
   }));

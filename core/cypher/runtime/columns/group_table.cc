@@ -85,7 +85,13 @@ std::vector<uint64_t> GroupTable::Encode(KeyColumns keys, size_t rows, Numbering
                        : column.type == Type::kInteger ? kInteger
                                                        : kBoolean;
     if (column.type == Type::kDatum) {
-      put([&](size_t row) { return CellOfDatum(column.datums[row], image_, number); });
+      // Many rows may share one large value.
+      put([&, last = static_cast<const Datum*>(nullptr), cell = Cell()](size_t row) mutable {
+        const Datum& value = column.datums[row];
+        if (last == nullptr || !value.SharesWith(*last)) cell = CellOfDatum(value, image_, number);
+        last = &value;
+        return cell;
+      });
     } else if (column.type == Type::kFloat) {
       put([&](size_t row) { return CellOfFloat(column.Float(row)); });
     } else if (column.type == Type::kText) {
