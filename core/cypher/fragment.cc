@@ -1,5 +1,6 @@
 #include "core/cypher/api/fragment.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -21,7 +22,9 @@ constexpr Threshold kOutputBytes{"fragment-output-bytes", kFragmentOutputBytesMa
 constexpr uint64_t kMemoryBytesMax = 64u << 20;
 // A shard has no memory budget, so it leaves larger values to the gateway.
 constexpr Threshold kBuildingBytesMax{"fragment-value-bytes", 1u << 20};
-constexpr Threshold kExpressionWorkMax{"fragment-work", 10'000'000};
+// A shard does not learn that a statement has stopped, so it leaves long work to the gateway too.
+constexpr Threshold kPageWorkMax{"fragment-work", 4'000'000};
+constexpr uint64_t kBriefPageWorkMax = 100'000;
 constexpr size_t kRowsOfWorkPerNode = 64;
 constexpr size_t kRowsOfWorkPerRelationship = 8;
 constexpr size_t kSpareYields = 32;
@@ -127,11 +130,15 @@ class EncodeRows : public RowSink {
 
 Task<absl::Status> Ready(absl::Status status) { co_return status; }
 
-ExecuteOptions OptionsFor(size_t nodes, bool expands) {
+ExecuteOptions OptionsFor(size_t nodes, bool expands, uint64_t work_max) {
   ExecuteOptions options;
   options.limits.memory_bytes_max = kMemoryBytesMax;
   options.building_bytes_max = kBuildingBytesMax();
-  options.limits.expression_work_max = kExpressionWorkMax();
+  options.limits.interrupt_work = std::min(options.limits.interrupt_work, work_max);
+  options.interrupt = [work_max, sum = uint64_t{0}](uint64_t done) mutable {
+    sum += done;
+    return sum <= work_max ? absl::OkStatus() : absl::ResourceExhaustedError("too much work");
+  };
   const size_t work = nodes * kRowsOfWorkPerNode +
                       (expands ? graph::kProgramRelationshipsMax * kRowsOfWorkPerRelationship : 0);
   const size_t yields = kSpareYields + work / options.limits.yield_rows;
@@ -148,10 +155,9 @@ std::string Unprocessed(const DatumList& nodes) {
   return rows.SerializeAsString();
 }
 
-}  // namespace
-
-absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes,
-                                        const graph::ReadRelationships& relationships) {
+absl::StatusOr<std::string> RunOnPage(absl::string_view program, std::vector<graph::Node> nodes,
+                                      const graph::ReadRelationships& relationships,
+                                      uint64_t work_max) {
   v1::QueryRequest request;
   if (program.size() > kFragmentProgramBytesMax ||
       !request.ParseFromArray(program.data(), static_cast<int>(program.size())) ||
@@ -179,10 +185,23 @@ absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<g
   bool succeeded = false;
   // Nothing that it awaits suspends, so it has ended when Spawn returns.
   Spawn(Execute(*plan, *std::move(parameters), page_graph, sink,
-                OptionsFor(nodes.size(), relationships != nullptr)),
+                OptionsFor(nodes.size(), relationships != nullptr, work_max)),
         [&succeeded](const absl::StatusOr<QuerySummary>& summary) { succeeded = summary.ok(); });
   if (page_graph.used()) return Malformed("it uses the graph");
   return succeeded ? sink.rows.SerializeAsString() : Unprocessed(page.list());
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes,
+                                        const graph::ReadRelationships& relationships) {
+  return RunOnPage(program, std::move(nodes), relationships, kPageWorkMax());
+}
+
+absl::StatusOr<std::string> RunFragmentBriefly(absl::string_view program,
+                                               std::vector<graph::Node> nodes) {
+  return RunOnPage(program, std::move(nodes), nullptr,
+                   std::min<uint64_t>(kPageWorkMax(), kBriefPageWorkMax));
 }
 
 }  // namespace graphdb::cypher

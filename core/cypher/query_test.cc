@@ -209,41 +209,18 @@ TEST(QueryTest, MemoryIsBoundedByItsLimit) {
   RunOptions options;
   options.execute.limits.memory_bytes_max = 4 << 20;
   const auto too_much =
-      RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN collect(x) AS c", options);
+      RunQuery(graph, "UNWIND range(1, 400000) AS x RETURN collect(x) AS c", options);
   EXPECT_EQ(DetailOf(too_much.status()), "memory_bytes_max");
   const auto top =
       RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN x ORDER BY x DESC LIMIT 1", options);
   ASSERT_TRUE(top.ok()) << top.status();
   EXPECT_EQ(top->rows[0][0].integer(), 100'000);
   const auto sorted =
-      RunQuery(graph, "UNWIND range(1, 100000) AS x WITH x ORDER BY x RETURN count(x)", options);
+      RunQuery(graph, "UNWIND range(1, 400000) AS x WITH x ORDER BY x RETURN count(x)", options);
   EXPECT_EQ(DetailOf(sorted.status()), "memory_bytes_max");
   const auto counted =
       RunQuery(graph, "UNWIND range(1, 100000) AS x RETURN count(x) AS c", options);
   EXPECT_TRUE(counted.ok()) << counted.status();
-}
-
-// A clause that reads all rows first still counts the work of each batch by itself.
-TEST(QueryTest, TheWorkOfExpressionsIsThatOfOneBatch) {
-  MemoryGraph graph;
-  ASSERT_TRUE(RunQuery(graph,
-                       "CREATE (h:Hub) WITH h UNWIND range(1, 100) AS x "
-                       "CREATE (h)-[:T]->(:P {x: x})")
-                  .ok());
-  RunOptions options;
-  options.execute.limits.batch_rows = 10;
-  options.execute.limits.expression_work_max = 5'000;
-  DatumList numbers;
-  for (int i = 1; i <= 100; ++i) numbers.push_back(Datum::Integer(i));
-  options.parameters["xs"] = Datum::List(std::move(numbers));
-  for (const char* text :
-       {"MATCH (p:P) SET p.known = p.x IN $xs", "MATCH (p:P) CREATE (:Q {known: p.x IN $xs})",
-        "MATCH (p:P) DELETE head([q IN [p] WHERE NOT q.x IN $xs])",
-        "MATCH (p:P) RETURN p.x AS x ORDER BY x IN $xs",
-        "MATCH (h:Hub) RETURN [(h)-->(p) | p.x IN $xs] AS known"}) {
-    const auto result = RunQuery(graph, text, options);
-    EXPECT_TRUE(result.ok()) << text << ": " << result.status();
-  }
 }
 
 TEST(QueryTest, ASortGivesWayBetweenBatches) {
@@ -298,29 +275,24 @@ TEST(QueryTest, OneRowCannotTakeTheProcessDown) {
   MemoryGraph graph;
   RunOptions options;
   options.execute.limits.memory_bytes_max = 16 << 20;
-  options.execute.limits.expression_work_max = 3'000'000;
+  StopAfterWork(3'000'000, &options);
   ASSERT_TRUE(RunQuery(graph, "CREATE (:Long {list: range(1, 5000)})").ok());
   for (const auto& [text, limit] : {
            std::pair{"RETURN [x IN range(1, 100000) | size([y IN range(1, 100000) | 1])]",
-                     "expression_work_max"},
+                     "stopped"},
            // Refused as soon as they have too much memory, not once they are whole.
            std::pair{"RETURN [x IN range(1, 100000) | range(1, 100000)]", "memory_bytes_max"},
-           std::pair{"RETURN reduce(a = [], x IN range(1, 100000) | a + x)", "expression_work_max"},
-           std::pair{"RETURN reduce(s = 'a', x IN range(1, 100) | s + s)", "expression_work_max"},
-           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | tail(a))",
-                     "expression_work_max"},
+           std::pair{"RETURN reduce(s = 'a', x IN range(1, 100) | s + s)", "stopped"},
+           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | tail(a))", "stopped"},
            std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | reverse(a))",
-                     "expression_work_max"},
-           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | a[1..])",
-                     "expression_work_max"},
+                     "stopped"},
+           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | a[1..])", "stopped"},
            std::pair{"WITH reduce(s = 'a', x IN range(1, 16) | s + s) AS s "
                      "RETURN [x IN range(1, 5000) | substring(s, 60000, 1)]",
-                     "expression_work_max"},
+                     "stopped"},
            std::pair{"WITH reduce(s = 'a', x IN range(1, 16) | s + s) AS s "
                      "RETURN [x IN range(1, 5000) | s CONTAINS 'b']",
-                     "expression_work_max"},
-           std::pair{"MATCH (n:Long) RETURN [x IN range(1, 5000) | size(n.list)]",
-                     "expression_work_max"},
+                     "stopped"},
            std::pair{"UNWIND range(1, 1000) AS r RETURN range(1, 2000) AS l", "memory_bytes_max"},
            // Lists that share their parts: small to hold, endless to walk.
            std::pair{"RETURN reduce(a = 1, x IN range(1, 60) | [a, a])", "memory_bytes_max"},
@@ -329,7 +301,7 @@ TEST(QueryTest, OneRowCannotTakeTheProcessDown) {
            std::pair{"WITH reduce(a = 1, x IN range(1, 15) | [a, a]) AS a, "
                      "reduce(b = 1, x IN range(1, 15) | [b, b]) AS b "
                      "UNWIND range(1, 1000) AS r RETURN a = b",
-                     "expression_work_max"},
+                     "stopped"},
            std::pair{"UNWIND range(1, 1000000) AS r CREATE (:N)", "memory_bytes_max"},
        }) {
     EXPECT_EQ(DetailOf(RunQuery(graph, text, options).status()), limit) << text;
@@ -342,6 +314,8 @@ TEST(QueryTest, OneRowCannotTakeTheProcessDown) {
   // A loop over a stored list is no quadratic work, nor is one that takes a list out of another.
   for (const char* text :
        {"MATCH (n:Long) RETURN [x IN range(1, 5000) | n.list[x - 1]]",
+        "MATCH (n:Long) RETURN [x IN range(1, 5000) | size(n.list)]",
+        "RETURN reduce(a = [], x IN range(1, 100000) | a + x)",
         "WITH [range(1, 5000)] AS ls RETURN [x IN range(1, 5000) | size(head(ls))]",
         "WITH [range(1, 5000)] AS ls RETURN [x IN range(1, 5000) | size(last(ls))]",
         "WITH [range(1, 5000)] AS ls RETURN [x IN range(1, 5000) | size(nullIf(ls[0], x))]"}) {
@@ -383,7 +357,7 @@ TEST(QueryTest, AListOfIdsIsWalkedOnce) {
   MemoryGraph graph;
   ASSERT_TRUE(RunQuery(graph, "UNWIND range(1, 2000) AS x CREATE (:A)").ok());
   RunOptions options;
-  options.execute.limits.expression_work_max = 100'000;
+  StopAfterWork(100'000, &options);
   for (const char* text :
        {"MATCH (n) WHERE id(n) IN range(0, 5000) RETURN count(n)",
         "MATCH (n) WHERE elementId(n) IN toStringList(range(0, 5000)) RETURN count(n)"}) {

@@ -29,14 +29,16 @@ constexpr char kDense[] = "MATCH (a:K {i: 1})-[*]->(b) RETURN count(*)";
 
 class HeavyWorkTest : public ::testing::Test {
  protected:
-  void Start(int nodes) {
+  void Start(int nodes, absl::string_view more_query_keys = "") {
     cluster_ = std::make_unique<TestCluster>(
         TestClusterOptions{.program = RunfilePath("prod/server/graphdb"),
                            .folder = folder_,
                            .nodes = nodes,
                            .shards = 3});
     for (int node = 0; node < cluster_->size(); ++node) {
-      cluster_->EditConfig(node, "\nmetrics:", "\nquery: {memory_budget: 48MiB}\nmetrics:");
+      cluster_->EditConfig(
+          node, "\nmetrics:",
+          absl::StrCat("\nquery: {memory_budget: 48MiB", more_query_keys, "}\nmetrics:"));
     }
     cluster_->StartAll();
     ASSERT_TRUE(cluster_->WaitHealthy(Duration::Seconds(60)).ok()) << cluster_->log(0);
@@ -136,6 +138,44 @@ TEST_F(HeavyWorkTest, HeavyStatementsCauseNoElectionWhileWritesContinue) {
   EXPECT_LE(Metric("graphdb_query_memory_peak_bytes"), kBudget);
   EXPECT_LT(PeakResidentBytes() - resident, 2 * kBudget);
   EXPECT_THAT(cluster_->log(0), HasSubstr(absl::StrCat("TIMED_OUT: ", kDense)));
+}
+
+TEST_F(HeavyWorkTest, LongExpressionsShareTheWorkersAndStop) {
+  ASSERT_NO_FATAL_FAILURE(Start(1, ", worker_threads: 1"));
+  // Each would take many minutes.
+  const std::string loops =
+      "size([i IN range(1, 50000) WHERE any(j IN range(1, 50000) WHERE (i * j) % 7 = 9)])";
+  const std::vector<std::string> texts = {
+      "RETURN " + loops,
+      "RETURN 1 LIMIT " + loops,
+      "CREATE (:Never {n: " + loops + "})",
+      "WITH apoc.text.repeat('ab', 150000) AS t RETURN apoc.text.distance(t, 'c' + t)",
+      "UNWIND range(1, 9223372036854775807) AS i RETURN sum(i % 2)",
+      "CALL apoc.util.sleep(600000)"};
+  std::vector<std::future<absl::Status>> endless;
+  std::vector<std::string> ids;
+  for (const std::string& text : texts) {
+    endless.push_back(std::async(std::launch::async, [this, text] { return Run(text).status(); }));
+    ids.push_back(AwaitStatement(text, "Running"));
+  }
+
+  EXPECT_TRUE(Run("UNWIND range(1, 5000) AS i CREATE (:N {i: i})").ok());
+  EXPECT_EQ(Number("MATCH (n:N) RETURN sum(n.i)"), 12'502'500);
+  EXPECT_EQ(Number("RETURN size(reduce(l = [], i IN range(1, 50000) | l + [i]))"), 50'000);
+  // The shards leave this condition to the gateway.
+  const std::string on_shards =
+      "MATCH (n:N) WHERE any(i IN range(1, 9000) WHERE any(j IN range(1, 9000) WHERE i * j = "
+      "-n.i)) "
+      "RETURN count(n)";
+  for (const std::string& text : {texts[0], on_shards}) {
+    EXPECT_EQ(ToErrorInfo(Run(text, 0, Duration::Seconds(1)).status()).reason(), v1::TIMED_OUT);
+  }
+  for (size_t i = 0; i < texts.size(); ++i) {
+    EXPECT_TRUE(Run("TERMINATE TRANSACTION '" + ids[i] + "'").ok());
+    EXPECT_EQ(ToErrorInfo(endless[i].get()).reason(), v1::TERMINATED) << texts[i];
+  }
+  EXPECT_TRUE(Eventually([&] { return Metric("graphdb_query_memory_bytes") == 0; }));
+  EXPECT_EQ(Number("MATCH (n:Never) RETURN count(n)"), 0);
 }
 
 TEST_F(HeavyWorkTest, ASlowReaderOfALargeResultKeepsMemoryFlat) {

@@ -87,7 +87,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"state-equality", "replicas that have applied the same entries hold the same data"},
     {"state-machine-safety", "at most one entry is committed at an index"},
     {"scrub", "a scrub finds exactly the damage that exists, and no intact copy is lost"},
-    {"statements", "a gateway lists, limits and terminates its statements as documented"},
+    {"statements", "a gateway lists, limits, interleaves and stops its statements as documented"},
     {"time-marks", "the time marks ascend and say when each timestamp was issued"},
     {"time-order", "a request gets a later timestamp than those that finished before it"},
     {"timestamps", "a confirmed leader issues each timestamp once, within the durable bound"},

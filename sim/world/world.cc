@@ -110,6 +110,11 @@ Program* World::program(NodeId node) {
   return slot.live == nullptr ? nullptr : slot.live->program.get();
 }
 
+const SimWorkers* World::workers(NodeId node) const {
+  const Slot& slot = slots_[node.value()];
+  return slot.live == nullptr ? nullptr : &slot.live->workers;
+}
+
 void World::VisitReplicas(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const {
   const Slot& slot = slots_[node.value()];
   if (slot.live != nullptr) slot.live->program->VisitReplicas(visit);

@@ -55,6 +55,8 @@
 
 namespace graphdb::sim {
 
+class SimWorkers;
+
 struct CallResult {
   enum class Kind : uint8_t { kAnswered, kRefused, kBroken };
   Kind kind = Kind::kAnswered;
@@ -161,6 +163,7 @@ class World {
   void OnRarePath();
   // Null where the node is down.
   Program* program(NodeId node);
+  const SimWorkers* workers(NodeId node) const;
   void VisitReplicas(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const;
   // As Program::VisitNews; for one caller.
   void VisitNews(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const;

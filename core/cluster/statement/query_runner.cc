@@ -115,8 +115,11 @@ class QueryRun {
   cypher::ExecuteOptions Options();
   size_t LargeRead() const { return kElementsPerStep * hooks_.tuning.inline_read_steps; }
   bool MustSend() const { return streams_ && results_.full(); }
+  absl::Status NoticeDiscard();
   Task<absl::Status> Yield();
   Task<absl::Status> Sleep(Duration duration);
+  // On a worker whose slice is over, in the middle of an expression. `task` may be null.
+  absl::Status GiveWay(cypher::ParallelTask* task);
 
   statement::Statement& statement_;
   const std::shared_ptr<const cypher::Plan> plan_;
@@ -146,6 +149,12 @@ Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
   co_return absl::OkStatus();
 }
 
+absl::Status QueryRun::NoticeDiscard() {
+  if (!statement_.discards_rows()) return absl::OkStatus();
+  discarded_ = true;
+  return absl::CancelledError("the client has discarded the result");
+}
+
 // Ends on a worker even with an error, because freeing what the statement holds may take long.
 Task<absl::Status> QueryRun::Yield() {
   if (statement_.on_worker() && !MustSend() && !statement_.SliceIsOver()) {
@@ -158,10 +167,7 @@ Task<absl::Status> QueryRun::Yield() {
     GRAPHDB_COVER("statement.streams");
     status = co_await results_.Flush();
   }
-  if (status.ok() && statement_.discards_rows()) {
-    status = absl::CancelledError("the client has discarded the result");
-    discarded_ = true;
-  }
+  if (status.ok()) status = NoticeDiscard();
   co_await statement_.ToWorker();
   co_return status;
 }
@@ -171,6 +177,20 @@ Task<absl::Status> QueryRun::Sleep(Duration duration) {
   (void)co_await statement_.Pause(duration);
   (void)statement_.Unread();  // notices a client that has gone
   co_return co_await Yield();
+}
+
+absl::Status QueryRun::GiveWay(cypher::ParallelTask* task) {
+  GRAPHDB_COVER("statement.paused_in_expression");
+  absl::Status status;
+  const auto wanted = [&] {
+    if (!GRAPHDB_MUTANT("rule-W1.expression-sees-stop")) status = statement_.stopped();
+    if (status.ok()) status = NoticeDiscard();
+    if (status.ok() && task != nullptr) status = task->AfterStep();
+    return status.ok();
+  };
+  const bool goes_on =
+      GRAPHDB_MUTANT("rule-W2.expression-gives-way") || statement_.workers()->Pause(wanted);
+  return goes_on || !status.ok() ? status : absl::CancelledError("the node is stopping");
 }
 
 cypher::ExecuteOptions QueryRun::Options() {
@@ -203,6 +223,12 @@ cypher::ExecuteOptions QueryRun::Options() {
       return RunTasks(std::move(tasks));
     };
     options.slice_is_over = [workers = statement_.workers()] { return workers->SliceIsOver(); };
+    options.interrupt = [this](uint64_t) {
+      return statement_.SliceIsOver() ? GiveWay(nullptr) : absl::OkStatus();
+    };
+    options.interrupt_step = [this](cypher::ParallelTask& task) {
+      return statement_.workers()->SliceIsOver() ? GiveWay(&task) : absl::OkStatus();
+    };
     options.work_allowance = [this] {
       return statement_.on_worker() ? UINT64_MAX : hooks_.tuning.inline_expression_work;
     };
@@ -312,8 +338,10 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
         absl::StrCat("the read failed after a part of its result was sent; run it again (",
                      last_error_.message(), ")"));
   }
+  manager_->client().BeginReads(transaction.start_ts(), &statement_.stopped());
   absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
   co_await statement_.ToLoop();
+  manager_->client().EndReads(transaction.start_ts(), &statement_.stopped());
   (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
   last_error_ = stored.status();
   (void)statement_.Unread();  // nothing is committed for a client that has gone
@@ -325,8 +353,10 @@ txn::AsyncOr<std::string> QueryRun::AttemptInner(const cypher::InnerBody& body,
                                                  txn::GraphTransaction& transaction) {
   co_await baton_.Take();
   auto graph = statement::Adapt(statement_, transaction, LargeRead(), &baton_);
+  manager_->client().BeginReads(transaction.start_ts(), &statement_.stopped());
   absl::Status status = co_await body(*graph);
   co_await statement_.ToLoop();
+  manager_->client().EndReads(transaction.start_ts(), &statement_.stopped());
   graph.reset();
   if (status.ok()) {
     (void)statement_.Unread();

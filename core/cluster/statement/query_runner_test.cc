@@ -62,6 +62,7 @@ class TimedWorkers final : public env::Workers {
   }
   size_t threads() const override { return 2; }
   bool SliceIsOver() override { return true; }
+  bool Pause(absl::FunctionRef<bool()> wanted) override { return wanted(); }
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_ += bytes; }
 
   int jobs = 0;

@@ -17,5 +17,8 @@ namespace graphdb::cypher {
 // kInvalidArgument if `program` is malformed. An error of the statement is part of the output.
 absl::StatusOr<std::string> RunFragment(absl::string_view program, std::vector<graph::Node> nodes,
                                         const graph::ReadRelationships& relationships);
+// Likewise for the event loop. It leaves the nodes to the statement after much less work.
+absl::StatusOr<std::string> RunFragmentBriefly(absl::string_view program,
+                                               std::vector<graph::Node> nodes);
 
 }  // namespace graphdb::cypher

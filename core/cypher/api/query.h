@@ -184,7 +184,8 @@ class ParallelTask {
   virtual ~ParallelTask() = default;
   // Works until ExecuteOptions::slice_is_over, on any thread. Returns true when the task is done.
   virtual bool Step() = 0;
-  // Called after each step, for one task at a time. An error ends all of the tasks.
+  // Called after each step and while one is interrupted, for one task at a time. An error ends all
+  // of the tasks.
   virtual absl::Status AfterStep() = 0;
 };
 
@@ -206,8 +207,13 @@ struct ExecuteOptions {
   std::function<absl::Status(size_t bytes)> hold_memory;
   // What the values that expressions build for one row may take together.
   size_t building_bytes_max = SIZE_MAX;
-  // If set, it returns how much expression work (Limits::expression_work_max) the current thread
-  // may take before `yield` has to be called.
+  // If set, it is called in the middle of expressions, each time that they have done at least
+  // Limits::interrupt_work, with that work. It may let other jobs run. An error ends the statement.
+  std::function<absl::Status(uint64_t work)> interrupt;
+  // Takes its place inside a step of `task`, and may call AfterStep.
+  std::function<absl::Status(ParallelTask& task)> interrupt_step;
+  // If set, it returns how much expression work (CountWork) the current thread may take before
+  // `yield` has to be called.
   std::function<uint64_t()> work_allowance;
   Random* random = nullptr;  // of rand(); unset: rand() is refused
   // Monotonic nanoseconds, called only for PROFILE. Unset: all times are 0.

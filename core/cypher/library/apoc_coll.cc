@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/list_index.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/compare.h"
@@ -181,9 +182,10 @@ Result IndexOf(EvalContext&, const Datum* args, size_t) {
   return place == items.size() ? Datum::Integer(-1) : Count(place);
 }
 
-Result Contains(EvalContext&, const Datum* args, size_t) {
-  return Datum::Boolean(args[0].is_list() &&
-                        PlaceOf(args[0].list(), args[1]) < args[0].list().size());
+Result Contains(EvalContext& context, const Datum* args, size_t) {
+  if (!args[0].is_list()) return Datum::Boolean(false);
+  GRAPHDB_ASSIGN_OR_RETURN(const Ternary found, ListContains(args[0], args[1], context));
+  return Datum::Boolean(found == Ternary::kTrue);
 }
 
 Result ContainsAll(EvalContext&, const Datum* args, size_t) {
@@ -370,7 +372,7 @@ constexpr FunctionSpec kApocCollFunctions[] = {
          "INTEGER) :: LIST<ANY>",
          "All ways to choose between minSelect and maxSelect items.", Combinations),
     Apoc("apoc.coll.contains(coll :: LIST<ANY> | NULL, value :: ANY) :: BOOLEAN",
-         "Whether the list has the value.", Contains),
+         "Whether the list has the value.", Contains, kSearches),
     Apoc("apoc.coll.containsAll(coll1 :: LIST<ANY> | NULL, coll2 :: LIST<ANY> | NULL) :: BOOLEAN",
          "Whether the first list is not empty and has all items of the second.", ContainsAll),
     Apoc("apoc.coll.containsDuplicates(coll :: LIST<ANY>) :: BOOLEAN",

@@ -25,19 +25,17 @@ struct Pair {
   size_t longer() const { return std::max(a.size(), b.size()); }
 };
 
-// Counts the comparison of each character with each other one.
 absl::StatusOr<Pair> PairOf(EvalContext& context, const Datum* args) {
-  GRAPHDB_RETURN_IF_ERROR(
-      CountWork(context, args[0].string().size() * args[1].string().size() / kComparisonsPerItem));
   GRAPHDB_RETURN_IF_ERROR(
       Reserve(context, (args[0].string().size() + args[1].string().size()) * 2 * sizeof(size_t)));
   return Pair{CodePointsOf(args[0].string()), CodePointsOf(args[1].string())};
 }
 
-size_t EditDistance(const Pair& pair) {
+absl::StatusOr<size_t> EditDistance(EvalContext& context, const Pair& pair) {
   std::vector<size_t> costs(pair.b.size() + 1);
   std::iota(costs.begin(), costs.end(), 0);
   for (const char32_t point : pair.a) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + costs.size() / kComparisonsPerItem));
     size_t diagonal = costs[0]++;
     for (size_t j = 1; j < costs.size(); ++j) {
       const size_t replaced = diagonal + (point == pair.b[j - 1] ? 0 : 1);
@@ -53,20 +51,20 @@ double Share(size_t part, size_t whole) {
 
 Result Levenshtein(EvalContext& context, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(const Pair pair, PairOf(context, args));
-  return Count(EditDistance(pair));
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t edits, EditDistance(context, pair));
+  return Count(edits);
 }
 
 Result LevenshteinSimilarity(EvalContext& context, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(const Pair pair, PairOf(context, args));
-  return Datum::Float(
-      pair.longer() == 0 ? 1 : Share(pair.longer() - EditDistance(pair), pair.longer()));
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t edits, EditDistance(context, pair));
+  return Datum::Float(pair.longer() == 0 ? 1 : Share(pair.longer() - edits, pair.longer()));
 }
 
 Result FuzzyMatch(EvalContext& context, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(const Pair pair, PairOf(context, args));
-  return Datum::Boolean(EditDistance(pair) <= (pair.a.size() < 3   ? 0u
-                                               : pair.a.size() < 5 ? 1u
-                                                                   : 2u));
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t edits, EditDistance(context, pair));
+  return Datum::Boolean(edits <= (pair.a.size() < 3 ? 0u : pair.a.size() < 5 ? 1u : 2u));
 }
 
 Result Hamming(EvalContext&, const Datum* args, size_t) {
@@ -78,11 +76,12 @@ Result Hamming(EvalContext&, const Datum* args, size_t) {
                                   std::not_equal_to<>()));
 }
 
-double Jaro(const Pair& pair) {
+absl::StatusOr<double> Jaro(EvalContext& context, const Pair& pair) {
   const size_t window = std::max<size_t>(pair.longer() / 2, 1) - 1;
   std::vector<bool> taken(pair.b.size());
   std::u32string matched;
   for (size_t i = 0; i < pair.a.size(); ++i) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + window / kComparisonsPerItem));
     for (size_t j = i - std::min(i, window); j < std::min(i + window + 1, pair.b.size()); ++j) {
       if (taken[j] || pair.a[i] != pair.b[j]) continue;
       taken[j] = true;
@@ -90,7 +89,7 @@ double Jaro(const Pair& pair) {
       break;
     }
   }
-  if (matched.empty()) return 0;
+  if (matched.empty()) return 0.0;
   size_t misplaced = 0;
   for (size_t i = 0, j = 0; j < taken.size(); ++j) {
     if (taken[j] && matched[i++] != pair.b[j]) ++misplaced;
@@ -106,7 +105,7 @@ Result JaroWinkler(EvalContext& context, const Datum* args, size_t) {
   constexpr size_t kPrefixMax = 4;
   GRAPHDB_ASSIGN_OR_RETURN(const Pair pair, PairOf(context, args));
   if (pair.a == pair.b) return Datum::Float(0);
-  const double jaro = Jaro(pair);
+  GRAPHDB_ASSIGN_OR_RETURN(const double jaro, Jaro(context, pair));
   const auto common =
       std::mismatch(pair.a.begin(), pair.a.end(), pair.b.begin(), pair.b.end()).first -
       pair.a.begin();

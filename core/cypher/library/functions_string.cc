@@ -86,9 +86,9 @@ Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList&
     if (!delimiter.is_string()) return Wrong("split() takes a list of strings as delimiters");
     bytes += 1 + delimiter.string().size() / sizeof(Datum);
   }
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() * bytes));
   DatumList parts;
   for (size_t begin = 0, at = 0; at <= text.size();) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, bytes));
     const auto found = std::find_if(delimiters.begin(), delimiters.end(), [&](const Datum& one) {
       return !one.string().empty() && absl::StartsWith(text.substr(at), one.string());
     });

@@ -72,6 +72,9 @@ class Caller {
     arguments.clear();
     for (const ExprPtr& expr : plan_.call->arguments) {
       GRAPHDB_ASSIGN_OR_RETURN(arguments.emplace_back(), Evaluate(*expr, row, context_.eval()));
+      // A procedure with large arguments begins on a worker.
+      const Datum& argument = arguments.back();
+      GRAPHDB_RETURN_IF_ERROR(CountComparison(context_.eval(), argument, 1, argument));
     }
     return absl::OkStatus();
   }

@@ -36,7 +36,7 @@ class Command : public Operator {
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     if (std::exchange(done_, true)) co_return false;
-    GRAPHDB_CO_RETURN_IF_ERROR(ReadArguments());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await EvaluateOnce(context_, [this] { return ReadArguments(); }));
     if (!IsAvailable()) co_return NotSupported(kNoOffset, "this command in this context");
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Run());
     *out = std::move(rows_);
@@ -53,6 +53,7 @@ class Command : public Operator {
   }
 
   absl::Status ReadArguments() {
+    names_.clear();
     DatumList scratch(rows_.width());
     for (const ExprPtr& expr : command_.arguments) {
       GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*expr, scratch.data(), context_.eval()));
@@ -133,6 +134,7 @@ class Command : public Operator {
 
   Task<absl::Status> Create() {
     if (command_.lookup) co_return LookupExists();
+    if (command_.options != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
     GRAPHDB_CO_ASSIGN_OR_RETURN(graph::IndexDefinition index, Definition());
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added, co_await context_.options().schema->Create(
                                                       std::move(index), command_.conditional));

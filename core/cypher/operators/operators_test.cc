@@ -54,7 +54,7 @@ TEST_F(OperatorsTest, ABatchOfRowsIsOneSearch) {
 
 TEST_F(OperatorsTest, ALongListIsNotTestedAgainForEachNode) {
   MakePeople();
-  options_.execute.limits.expression_work_max = 100'000;
+  StopAfterWork(100'000, &options_);
   EXPECT_EQ(Value("MATCH (n:P) WHERE n.id IN range(1001, 3000) RETURN count(n)"), "1000");
 }
 

@@ -85,6 +85,14 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
   return result;
 }
 
+void StopAfterWork(uint64_t work, RunOptions* options) {
+  // Each execution has a copy of the sum.
+  options->execute.interrupt = [work, sum = uint64_t{0}](uint64_t done) mutable {
+    sum += done;
+    return sum <= work ? absl::OkStatus() : LimitError("stopped", "too much work");
+  };
+}
+
 std::string ToTable(const QueryResult& result) {
   std::vector<std::vector<std::string>> cells = {result.columns};
   for (const DatumList& row : result.rows) {

@@ -35,6 +35,9 @@ struct RunOptions {
 absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
                                      const RunOptions& options = {});
 
+// Ends each statement with the detail `stopped` once its expressions have done so much work.
+void StopAfterWork(uint64_t work, RunOptions* options);
+
 // Fixed-width text of a result, as the scenario files hold it.
 std::string ToTable(const QueryResult& result);
 

@@ -47,6 +47,10 @@ class ShardClient {
  public:
   virtual ~ShardClient() = default;
   virtual Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) = 0;
+  // Between these two calls, reads at `ts` belong to a statement that has a timeout of its own.
+  // They wait for a busy leader until `*stop` is an error, and then no longer for any.
+  virtual void BeginReads(Timestamp ts, const absl::Status* stop) {}
+  virtual void EndReads(Timestamp ts, const absl::Status* stop) {}
   // Issued after the call. kUnavailable.
   virtual Task<absl::StatusOr<Timestamp>> GetTimestamp() = 0;
   // Likewise, with at most `spares` more.

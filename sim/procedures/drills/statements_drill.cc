@@ -1,14 +1,16 @@
 // What a gateway does with the statements that it runs: open transactions and unread results that
-// outlast their timeouts, SHOW TRANSACTIONS, TERMINATE TRANSACTION, the memory budget, and the
-// counters that the server exports.
+// outlast their timeouts, SHOW TRANSACTIONS, TERMINATE TRANSACTION, expressions that never end,
+// the memory budget, and the counters that the server exports.
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "sim/env/sim_workers.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/procedures.h"
 
@@ -22,6 +24,14 @@ constexpr int64_t kRows = 800;  // more than a node leaves to the connection wit
 constexpr Duration kTransactionTimeout = Duration::Milliseconds(1500);
 constexpr Duration kDefaultTimeout = Duration::Seconds(10);
 constexpr Duration kPromptly = Duration::Milliseconds(300);
+constexpr Duration kStopsWithin = Duration::Seconds(1);
+constexpr Duration kServedWithin = Duration::Seconds(5);
+constexpr char kEndlessExpression[] =
+    "RETURN reduce(a = 0, i IN range(1, 1000) | reduce(b = a, j IN range(1, 1000) | "
+    "reduce(c = b, k IN range(1, 1000) | (c + i * j + k) % 7)))";
+// It has just too much work for the event loop.
+constexpr char kShortOnAWorker[] =
+    "RETURN size([i IN range(1, 400) WHERE size(range(i, i + 260)) > 0])";
 
 // A request whose client reads its responses only when the drill lets it.
 struct Stream {
@@ -68,6 +78,10 @@ class StatementsDrill {
       StallAReader();
     }
     if (console_.rng().Chance(1, 3)) CheckOtherAnswers();
+    if (!small_budget && console_.rng().Chance(1, 2)) {
+      TimeOutAnExpression();
+      OccupyTheWorkers();
+    }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
     const cluster::WorkStats work = Work();
@@ -264,6 +278,48 @@ class StatementsDrill {
     console_.ExpectEqual("the count of slow statements",
                          slow_before + (took > Duration::Seconds(1) ? 1 : 0), Work().slow_total,
                          {.nodes = {gateway_}});
+  }
+
+  // The simulated threads know what still runs, whatever the gateway has told its clients.
+  size_t LongJobs() {
+    const SimWorkers* const workers = world_.workers(gateway_);
+    return workers == nullptr ? 0 : workers->long_jobs();
+  }
+
+  void ExpectIdleWorkers(absl::string_view cause) {
+    console_.Expect(console_.RunUntil(kStopsWithin, [this] { return LongJobs() == 0; }),
+                    absl::StrCat("an expression still runs a second after ", cause),
+                    {.nodes = {gateway_}});
+  }
+
+  void TimeOutAnExpression() {
+    console_.Note("let an endless expression time out");
+    v1::ClientRequest request = CypherCommand(kEndlessExpression);
+    request.set_timeout_ms(100);
+    const StreamRef stream = Open(request, 0);
+    console_.ExpectError(console_.Await(stream->last), v1::TIMED_OUT, "timed out after 100 ms");
+    ExpectIdleWorkers("its timeout");
+  }
+
+  void OccupyTheWorkers() {
+    const SimWorkers* const workers = world_.workers(gateway_);
+    if (!console_.ok() || workers == nullptr) return;
+    console_.Note("give each worker an endless expression");
+    v1::ClientRequest request = CypherCommand(kEndlessExpression);
+    request.set_timeout_ms(60'000);
+    std::vector<StreamRef> endless(workers->threads());
+    for (StreamRef& stream : endless) stream = Open(request, 0);
+    if (console_.RunUntil(kServedWithin, [&] { return LongJobs() >= endless.size(); })) {
+      GRAPHDB_COVER("drill.workers_occupied");
+      const StreamRef brief = Open(CypherCommand(kShortOnAWorker), 0);
+      console_.Expect(console_.RunUntil(kServedWithin, [&] { return brief->last->has_value(); }),
+                      "a short statement is not served beside long ones", {.nodes = {gateway_}});
+    }
+    for (const StreamRef& stream : endless) stream->unread.reset();
+    for (const StreamRef& stream : endless) {
+      console_.ExpectError(console_.Await(stream->last), v1::TIMED_OUT, "lost its client");
+    }
+    ExpectIdleWorkers("its client has gone");
   }
 
   void ExceedTheBudget() {
