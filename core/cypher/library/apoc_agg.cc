@@ -4,6 +4,7 @@
 
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/compare.h"
@@ -41,13 +42,14 @@ Result ExtremeItems(EvalContext&, const Datum* args, size_t) {
   DatumList items;
   for (const Datum& row : rows) {
     const Datum& value = row.list()[1];
-    if (value.is_null()) continue;
+    if (value.is_null() || row.list()[0].is_null()) continue;
     const int order = best.is_null() ? 1 : OrderCompare(value, best) * (kGreatest ? 1 : -1);
     if (order > 0) {
       best = value;
       items.clear();
     }
-    if (order >= 0 && (limit < 0 || std::ssize(items) < limit)) items.push_back(row.list()[0]);
+    if (order > 0 || (order == 0 && (limit < 0 || std::ssize(items) < limit)))
+      items.push_back(row.list()[0]);
   }
   return Datum::Map({{"items", Datum::List(std::move(items))}, {"value", best}});
 }
@@ -68,6 +70,31 @@ Result Slice(EvalContext&, const Datum* args, size_t) {
   return Datum::List(std::move(values));
 }
 
+// These two take the values themselves.
+Result Median(EvalContext&, const Datum* args, size_t) {
+  DatumList numbers = args[0].list();
+  std::erase_if(numbers, [](const Datum& value) { return !value.is_number(); });
+  if (numbers.empty()) return Datum();
+  std::sort(numbers.begin(), numbers.end(),
+            [](const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; });
+  const double middle = numbers[numbers.size() / 2].number();
+  if (numbers.size() % 2 == 1) return Datum::Float(middle);
+  return Datum::Float((numbers[numbers.size() / 2 - 1].number() + middle) / 2);
+}
+
+// As in APOC, integers and floats are multiplied apart, and a part that is 1 is left out.
+Result Product(EvalContext& context, const Datum* args, size_t) {
+  if (args[0].list().empty()) return Datum::Float(0);
+  Datum integers = Datum::Integer(1);
+  Datum floats = Datum::Float(1);
+  for (const Datum& factor : args[0].list()) {
+    Datum& part = factor.is_integer() ? integers : floats;
+    GRAPHDB_ASSIGN_OR_RETURN(part, Arithmetic(Op::kMultiply, part, factor, context));
+  }
+  if (integers.integer() != 1 && floats.is_float() && floats.number() == 1) return integers;
+  return Arithmetic(Op::kMultiply, floats, integers, context);
+}
+
 // Anyone can call the unlisted functions, so they check the shape of their rows.
 template <FunctionBody kBody, size_t kWidth>
 Result OfRows(EvalContext& context, const Datum* args, size_t count) {
@@ -85,24 +112,26 @@ constexpr FunctionSpec kApocAggFunctions[] = {
     Expanded("apoc.agg.maxItems(items :: ANY, value :: ANY, groupLimit = -1 :: INTEGER) :: MAP",
              "Aggregates to the greatest value and the items that have it.",
              "graphdb.maxItems(collect($0))"),
-    Expanded("apoc.agg.median(value :: INTEGER | FLOAT) :: FLOAT", "Aggregates to the median.",
-             "percentileCont($0[0], 0.5)"),
+    Expanded("apoc.agg.median(value :: ANY) :: FLOAT", "Aggregates to the median of the numbers.",
+             "graphdb.median(collect($0[0]))"),
     Expanded("apoc.agg.minItems(items :: ANY, value :: ANY, groupLimit = -1 :: INTEGER) :: MAP",
              "Aggregates to the least value and the items that have it.",
              "graphdb.minItems(collect($0))"),
     Expanded("apoc.agg.nth(value :: ANY, offset :: INTEGER) :: ANY",
              "Aggregates to the value at a position; -1 is the last.", "graphdb.nth(collect($0))"),
     Expanded("apoc.agg.product(value :: INTEGER | FLOAT) :: INTEGER | FLOAT",
-             "Aggregates to the product.",
-             "reduce(`product ` = 1, `factor ` IN collect($0[0]) | `product ` * `factor `)"),
+             "Aggregates to the product, or to 0.0 if there is no number.",
+             "graphdb.product(collect($0[0]))"),
     Expanded("apoc.agg.slice(value :: ANY, from = 0 :: INTEGER, to = -1 :: INTEGER) :: LIST<ANY>",
              "Aggregates to at most `to` values, beginning at a position.",
              "graphdb.slice(collect($0))"),
     Apoc("graphdb.maxItems(rows :: LIST<ANY>) :: MAP", "", OfRows<ExtremeItems<true>, 2>,
          kUnlisted),
+    Apoc("graphdb.median(values :: LIST<ANY>) :: FLOAT", "", Median, kUnlisted),
     Apoc("graphdb.minItems(rows :: LIST<ANY>) :: MAP", "", OfRows<ExtremeItems<false>, 2>,
          kUnlisted),
     Apoc("graphdb.nth(rows :: LIST<ANY>) :: ANY", "", OfRows<Nth, 2>, kUnlisted),
+    Apoc("graphdb.product(values :: LIST<ANY>) :: ANY", "", Product, kUnlisted),
     Apoc("graphdb.slice(rows :: LIST<ANY>) :: LIST<ANY>", "", OfRows<Slice, 1>, kUnlisted),
 };
 

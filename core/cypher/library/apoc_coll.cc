@@ -55,13 +55,21 @@ std::vector<std::pair<Datum, size_t>> Tally(const DatumList& items) {
 bool IsBefore(const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; }
 
 Result ToSet(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Distinct(args[0].list()));
+  return args[0].is_null() ? Datum() : Datum::List(Distinct(ConvertedToList(args[0])));
 }
+
+// If one list is null, the result is the other one as it is.
+template <FunctionBody kBody>
+Result OfBothLists(EvalContext& context, const Datum* args, size_t count) {
+  if (args[0].is_null() || args[1].is_null()) return args[args[0].is_null() ? 1 : 0];
+  return kBody(context, args, count);
+}
+
 Result UnionAll(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Joined(ItemsOf(args[0]), ItemsOf(args[1])));
+  return Datum::List(Joined(args[0].list(), args[1].list()));
 }
 Result Union(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Distinct(Joined(ItemsOf(args[0]), ItemsOf(args[1]))));
+  return Datum::List(Distinct(Joined(args[0].list(), args[1].list())));
 }
 Result RemoveAll(EvalContext&, const Datum* args, size_t) {
   return Datum::List(Without(args[0].list(), ItemsOf(args[1])));
@@ -88,36 +96,40 @@ Result Sum(EvalContext&, const Datum* args, size_t) {
   return Datum::Float(kMean ? sum / static_cast<double>(numbers.size()) : sum);
 }
 
+// A total without a fraction is an integer.
 Result RunningTotal(EvalContext& context, const Datum* args, size_t) {
   DatumList totals;
   Datum total = Datum::Integer(0);
   for (const Datum& number : args[0].list()) {
     GRAPHDB_ASSIGN_OR_RETURN(total, Arithmetic(Op::kAdd, total, number, context));
-    totals.push_back(total);
+    const bool whole = total.is_float() && std::abs(total.number()) < 0x1p63 &&
+                       total.number() == std::trunc(total.number());
+    totals.push_back(whole ? Datum::Integer(static_cast<int64_t>(total.number())) : total);
   }
-  return Datum::List(std::move(totals));
+  return totals.empty() ? Datum() : Datum::List(std::move(totals));
 }
 
-Result SumLongs(EvalContext& context, const Datum* args, size_t count) {
-  DatumList whole = args[0].list();
-  for (Datum& number : whole) {
-    if (!number.is_float()) continue;
-    if (!(std::abs(number.number()) < 0x1p63))
-      return InvalidArgument("apoc.coll.sumLongs", "a number is beyond the range of integers");
-    number = Datum::Integer(static_cast<int64_t>(number.number()));
+Result SumLongs(EvalContext& context, const Datum* args, size_t) {
+  Datum total = Datum::Integer(0);
+  for (Datum number : args[0].list()) {
+    if (number.is_float()) {
+      if (!(std::abs(number.number()) < 0x1p63))
+        return InvalidArgument("apoc.coll.sumLongs", "a number is beyond the range of integers");
+      number = Datum::Integer(static_cast<int64_t>(number.number()));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(total, Arithmetic(Op::kAdd, total, number, context));
   }
-  const Datum list = Datum::List(std::move(whole));
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum totals, RunningTotal(context, &list, count));
-  return totals.list().empty() ? Count(0) : totals.list().back();
+  return total;
 }
 
-template <bool kGreatest>
+// An item that cannot be compared with the best one so far is passed over.
+template <Comparison kBetter>
 Result Extreme(EvalContext&, const Datum* args, size_t) {
-  const DatumList items =
-      Filtered(args[0].list(), [](const Datum& item) { return !item.is_null(); });
-  if (items.empty()) return Datum();
-  return kGreatest ? *std::max_element(items.begin(), items.end(), IsBefore)
-                   : *std::min_element(items.begin(), items.end(), IsBefore);
+  Datum best;
+  for (const Datum& item : args[0].list()) {
+    if (best.is_null() || Compare(kBetter, item, best) == Ternary::kTrue) best = item;
+  }
+  return best;
 }
 
 Result Sort(EvalContext&, const Datum* args, size_t) {
@@ -126,7 +138,7 @@ Result Sort(EvalContext&, const Datum* args, size_t) {
   return Datum::List(std::move(items));
 }
 
-// A key that begins with '^' sorts in ascending order. Nulls come last either way.
+// A key that begins with '^' sorts in ascending order. Null is less than any value.
 Result SortedByKeys(EvalContext& context, const DatumList& items, const DatumList& keys) {
   GRAPHDB_RETURN_IF_ERROR(AllowItems(context, items.size(), keys.size()));
   GRAPHDB_RETURN_IF_ERROR(Reserve(context, items.size() * keys.size() * sizeof(Datum)));
@@ -144,9 +156,8 @@ Result SortedByKeys(EvalContext& context, const DatumList& items, const DatumLis
   std::stable_sort(rows.begin(), rows.end(), [&keys](const auto& a, const auto& b) {
     for (size_t i = 0; i < keys.size(); ++i) {
       const int order = OrderCompare(a.first[i], b.first[i]);
-      const bool ascending =
-          keys[i].string()[0] == '^' || a.first[i].is_null() || b.first[i].is_null();
-      if (order != 0) return (order < 0) == ascending;
+      const bool one_is_null = a.first[i].is_null() || b.first[i].is_null();
+      if (order != 0) return ((order < 0) != one_is_null) == (keys[i].string()[0] == '^');
     }
     return false;
   });
@@ -171,14 +182,14 @@ Result SortMulti(EvalContext& context, const Datum* args, size_t) {
 }
 
 size_t PlaceOf(const DatumList& items, const Datum& value) {
-  const auto same = [&value](const Datum& item) { return Equals(item, value) == Ternary::kTrue; };
+  const auto same = [&value](const Datum& item) { return OrderCompare(item, value) == 0; };
   return static_cast<size_t>(std::find_if(items.begin(), items.end(), same) - items.begin());
 }
 
 Result IndexOf(EvalContext&, const Datum* args, size_t) {
   const DatumList items = ItemsOf(args[0]);
   const size_t place = PlaceOf(items, args[1]);
-  return place == items.size() ? Datum::Integer(-1) : Count(place);
+  return place == items.size() || args[1].is_null() ? Datum::Integer(-1) : Count(place);
 }
 
 Result Contains(EvalContext&, const Datum* args, size_t) {
@@ -193,10 +204,12 @@ Result ContainsAll(EvalContext&, const Datum* args, size_t) {
 
 template <bool kDifferent>
 Result AreDifferent(EvalContext&, const Datum* args, size_t) {
+  if (args[0].is_null()) return Datum::Boolean(false);
   return Datum::Boolean((ValueSet(args[0].list()).size() == args[0].list().size()) == kDifferent);
 }
 
 Result IsEqualCollection(EvalContext& context, const Datum* args, size_t count) {
+  if (args[0].is_null() != args[1].is_null()) return Datum::Boolean(false);
   GRAPHDB_ASSIGN_OR_RETURN(const Datum first, Sort(context, args, count));
   GRAPHDB_ASSIGN_OR_RETURN(const Datum second, Sort(context, args + 1, count));
   return Datum::Boolean(OrderCompare(first, second) == 0);
@@ -208,7 +221,7 @@ Result Occurrences(EvalContext&, const Datum* args, size_t) {
 
 Result Duplicates(EvalContext&, const Datum* args, size_t) {
   DatumList repeated;
-  for (const auto& [item, count] : Tally(args[0].list())) {
+  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) {
     if (count > 1) repeated.push_back(item);
   }
   return Datum::List(std::move(repeated));
@@ -217,7 +230,7 @@ Result Duplicates(EvalContext&, const Datum* args, size_t) {
 template <size_t kLeast>
 Result Frequencies(EvalContext&, const Datum* args, size_t) {
   DatumList entries;
-  for (const auto& [item, count] : Tally(args[0].list())) {
+  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) {
     if (count >= kLeast) entries.push_back(Datum::Map({{"item", item}, {"count", Count(count)}}));
   }
   return Datum::List(std::move(entries));
@@ -225,7 +238,7 @@ Result Frequencies(EvalContext&, const Datum* args, size_t) {
 
 Result FrequenciesAsMap(EvalContext&, const Datum* args, size_t) {
   DatumMap counts;
-  for (const auto& [item, count] : Tally(args[0].list())) counts[PlainText(item)] = Count(count);
+  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) counts[JavaText(item)] = Count(count);
   return Datum::Map(std::move(counts));
 }
 
@@ -273,6 +286,7 @@ Result Remove(EvalContext&, const Datum* args, size_t) {
 
 Datum Zipped(const DatumList& first, size_t count, const DatumList& second, size_t offset) {
   DatumList pairs;
+  if (second.size() <= offset) return Datum::List({});
   for (size_t i = 0; i < count; ++i) {
     pairs.push_back(
         Datum::List({first[i], i + offset < second.size() ? second[i + offset] : Datum()}));
@@ -290,6 +304,7 @@ Result Pairs(EvalContext&, const Datum* args, size_t) {
 }
 
 Result Partition(EvalContext&, const Datum* args, size_t) {
+  if (args[0].is_null() || args[0].list().empty()) return Datum::List({});
   if (args[1].integer() < 1)
     return InvalidArgument("apoc.coll.partition", "the size must be at least 1");
   DatumList parts;
@@ -304,6 +319,7 @@ Result DropDuplicateNeighbors(EvalContext&, const Datum* args, size_t) {
   DatumList items = args[0].list();
   const auto same = [](const Datum& a, const Datum& b) { return OrderCompare(a, b) == 0; };
   items.erase(std::unique(items.begin(), items.end(), same), items.end());
+  if (!items.empty() && items[0].is_null()) items.erase(items.begin());
   return Datum::List(std::move(items));
 }
 
@@ -314,16 +330,17 @@ Result Fill(EvalContext& context, const Datum* args, size_t) {
 }
 
 Result Combinations(EvalContext& context, const Datum* args, size_t) {
-  const DatumList& items = args[0].list();
-  const int64_t most = std::min(args[2].integer() < 0 ? args[1].integer() : args[2].integer(),
-                                static_cast<int64_t>(items.size()));
+  const DatumList items = ItemsOf(args[0]);
+  const int64_t most = args[2].integer() == -1 ? args[1].integer() : args[2].integer();
+  if (args[1].integer() < 1 || most > std::ssize(items)) return Datum::List({});
   DatumList all;
   size_t total = 0;
-  for (int64_t size = std::max<int64_t>(args[1].integer(), 1); size <= most; ++size) {
+  for (int64_t size = args[1].integer(); size <= most; ++size) {
     std::vector<size_t> places(static_cast<size_t>(size));
     std::iota(places.begin(), places.end(), 0);
     while (places.back() < items.size()) {
       GRAPHDB_RETURN_IF_ERROR(AllowItems(context, total += places.size()));
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context, places.size()));
       DatumList chosen;
       chosen.reserve(places.size());
       for (const size_t place : places) chosen.push_back(items[place]);
@@ -352,10 +369,10 @@ Result Sample(EvalContext& context, DatumList items, size_t count, bool repeats)
 }
 
 Result Shuffle(EvalContext& context, const Datum* args, size_t) {
-  return Sample(context, args[0].list(), SIZE_MAX, false);
+  return Sample(context, ItemsOf(args[0]), SIZE_MAX, false);
 }
 Result RandomItems(EvalContext& context, const Datum* args, size_t) {
-  return Sample(context, args[0].list(),
+  return Sample(context, ItemsOf(args[0]),
                 static_cast<size_t>(std::max<int64_t>(args[1].integer(), 0)), args[2].boolean());
 }
 Result RandomItem(EvalContext& context, const Datum* args, size_t) {
@@ -366,33 +383,36 @@ Result RandomItem(EvalContext& context, const Datum* args, size_t) {
 constexpr FunctionSpec kApocCollFunctions[] = {
     Apoc("apoc.coll.avg(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
          "The mean of the numbers, or null if there are none.", Sum<true>),
-    Apoc("apoc.coll.combinations(coll :: LIST<ANY>, minSelect :: INTEGER, maxSelect = -1 :: "
-         "INTEGER) :: LIST<ANY>",
-         "All ways to choose between minSelect and maxSelect items.", Combinations),
+    Apoc(
+        "apoc.coll.combinations(coll :: LIST<ANY> | NULL, minSelect :: INTEGER, maxSelect = -1 :: "
+        "INTEGER) :: LIST<ANY>",
+        "All ways to choose between minSelect and maxSelect items. None if either is out of range.",
+        Combinations),
     Apoc("apoc.coll.contains(coll :: LIST<ANY> | NULL, value :: ANY) :: BOOLEAN",
          "Whether the list has the value.", Contains),
     Apoc("apoc.coll.containsAll(coll1 :: LIST<ANY> | NULL, coll2 :: LIST<ANY> | NULL) :: BOOLEAN",
          "Whether the first list is not empty and has all items of the second.", ContainsAll),
-    Apoc("apoc.coll.containsDuplicates(coll :: LIST<ANY>) :: BOOLEAN",
+    Apoc("apoc.coll.containsDuplicates(coll :: LIST<ANY> | NULL) :: BOOLEAN",
          "Whether some item occurs twice.", AreDifferent<false>),
-    Apoc("apoc.coll.different(coll :: LIST<ANY>) :: BOOLEAN", "Whether no item occurs twice.",
-         AreDifferent<true>),
+    Apoc("apoc.coll.different(coll :: LIST<ANY> | NULL) :: BOOLEAN",
+         "Whether no item occurs twice.", AreDifferent<true>),
     Apoc("apoc.coll.disjunction(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
-         "The distinct items that are in exactly one of the lists.", Disjunction),
+         "The distinct items that are in exactly one of the lists.", OfBothLists<Disjunction>),
     Apoc("apoc.coll.dropDuplicateNeighbors(list :: LIST<ANY>) :: LIST<ANY>",
-         "Removes each item that is the same as the one before it.", DropDuplicateNeighbors),
-    Apoc("apoc.coll.duplicates(coll :: LIST<ANY>) :: LIST<ANY>",
+         "Removes each item that is the same as the one before it, and nulls at the start.",
+         DropDuplicateNeighbors),
+    Apoc("apoc.coll.duplicates(coll :: LIST<ANY> | NULL) :: LIST<ANY>",
          "The items that occur more than once.", Duplicates),
-    Apoc("apoc.coll.duplicatesWithCount(coll :: LIST<ANY>) :: LIST<ANY>",
+    Apoc("apoc.coll.duplicatesWithCount(coll :: LIST<ANY> | NULL) :: LIST<ANY>",
          "A map with the keys item and count for each item that occurs more than once.",
          Frequencies<2>),
     Apoc("apoc.coll.fill(items :: ANY, count :: INTEGER) :: LIST<ANY>",
          "A list that has one value count times.", Fill),
     Apoc("apoc.coll.flatten(coll :: LIST<ANY> | NULL, recursive = false :: BOOLEAN) :: LIST<ANY>",
          "Replaces inner lists by their items, for one level or for all.", Flatten),
-    Apoc("apoc.coll.frequencies(coll :: LIST<ANY>) :: LIST<ANY>",
+    Apoc("apoc.coll.frequencies(coll :: LIST<ANY> | NULL) :: LIST<ANY>",
          "A map with the keys item and count for each distinct item.", Frequencies<1>),
-    Apoc("apoc.coll.frequenciesAsMap(coll :: LIST<ANY>) :: MAP",
+    Apoc("apoc.coll.frequenciesAsMap(coll :: LIST<ANY> | NULL) :: MAP",
          "How often each item occurs, by its text.", FrequenciesAsMap),
     Apoc("apoc.coll.indexOf(coll :: LIST<ANY> | NULL, value :: ANY) :: INTEGER",
          "The position of the first item that equals the value, or -1.", IndexOf),
@@ -404,24 +424,26 @@ constexpr FunctionSpec kApocCollFunctions[] = {
     Apoc(
         "apoc.coll.intersection(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
         "The distinct items that are in both lists.", Intersection),
-    Apoc("apoc.coll.isEqualCollection(coll :: LIST<ANY>, values :: LIST<ANY>) :: BOOLEAN",
+    Apoc("apoc.coll.isEqualCollection(coll :: LIST<ANY> | NULL, values :: LIST<ANY> | NULL) :: "
+         "BOOLEAN",
          "Whether both lists have the same items equally often, in any order.", IsEqualCollection),
     Apoc("apoc.coll.max(values :: LIST<ANY>) :: ANY", "The greatest item that is not null.",
-         Extreme<true>),
+         Extreme<Comparison::kGreater>),
     Apoc("apoc.coll.min(values :: LIST<ANY>) :: ANY", "The least item that is not null.",
-         Extreme<false>),
+         Extreme<Comparison::kLess>),
     Apoc("apoc.coll.occurrences(coll :: LIST<ANY> | NULL, item :: ANY) :: INTEGER",
          "How often the list has the item.", Occurrences),
     Apoc("apoc.coll.pairs(list :: LIST<ANY>) :: LIST<ANY>",
-         "Each item paired with the next one, and the last with null.", Pairs<0>),
+         "Each item paired with the next one, and the last with null. A single item gives no pair.",
+         Pairs<0>),
     Apoc("apoc.coll.pairsMin(list :: LIST<ANY>) :: LIST<ANY>",
          "Each item but the last paired with the next one.", Pairs<1>),
-    Apoc("apoc.coll.partition(coll :: LIST<ANY>, batchSize :: INTEGER) :: LIST<ANY>",
+    Apoc("apoc.coll.partition(coll :: LIST<ANY> | NULL, batchSize :: INTEGER) :: LIST<ANY>",
          "The list cut into lists of batchSize items.", Partition),
     Apoc("apoc.coll.randomItem(coll :: LIST<ANY>) :: ANY", "An item chosen at random.", RandomItem,
          kRandom | kShares),
-    Apoc("apoc.coll.randomItems(coll :: LIST<ANY>, itemCount :: INTEGER, allowRepick = false :: "
-         "BOOLEAN) :: LIST<ANY>",
+    Apoc("apoc.coll.randomItems(coll :: LIST<ANY> | NULL, itemCount :: INTEGER, allowRepick = "
+         "false :: BOOLEAN) :: LIST<ANY>",
          "Several items chosen at random.", RandomItems, kRandom),
     Apoc(
         "apoc.coll.remove(coll :: LIST<ANY>, index :: INTEGER, length = 1 :: INTEGER) :: LIST<ANY>",
@@ -430,16 +452,18 @@ constexpr FunctionSpec kApocCollFunctions[] = {
          "The items of the first list that are not in the second, with their repetitions.",
          RemoveAll),
     Apoc("apoc.coll.runningTotal(list :: LIST<INTEGER | FLOAT>) :: LIST<ANY>",
-         "For each number, the sum up to it.", RunningTotal),
+         "For each number, the sum up to it. An empty list gives null.", RunningTotal),
     Apoc("apoc.coll.set(coll :: LIST<ANY>, index :: INTEGER, value :: ANY) :: LIST<ANY>",
          "The list with another value at a position.", Set),
-    Apoc("apoc.coll.shuffle(coll :: LIST<ANY>) :: LIST<ANY>", "The items in a random order.",
+    Apoc("apoc.coll.shuffle(coll :: LIST<ANY> | NULL) :: LIST<ANY>", "The items in a random order.",
          Shuffle, kRandom),
     Apoc("apoc.coll.sort(coll :: LIST<ANY> | NULL) :: LIST<ANY>",
          "The items in the order of ORDER BY.", Sort),
     Apoc("apoc.coll.sortMaps(list :: LIST<MAP | NODE | RELATIONSHIP> | NULL, prop :: STRING) :: "
          "LIST<ANY>",
-         "Sorts maps by a key, in descending order unless ^ precedes the key.", SortByKey),
+         "Sorts maps by a key, in descending order unless ^ precedes the key. Null is the least "
+         "value.",
+         SortByKey),
     Apoc("apoc.coll.sortMulti(coll :: LIST<MAP | NODE | RELATIONSHIP>, orderFields = [] :: "
          "LIST<STRING>, limit = -1 :: INTEGER, skip = 0 :: INTEGER) :: LIST<ANY>",
          "As apoc.coll.sortMaps(), by several keys.", SortMulti),
@@ -453,12 +477,13 @@ constexpr FunctionSpec kApocCollFunctions[] = {
          "The sum of the numbers, without their fractions.", SumLongs),
     Apoc("apoc.coll.toSet(coll :: LIST<ANY>) :: LIST<ANY>", "The distinct items.", ToSet),
     Apoc("apoc.coll.union(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
-         "The distinct items of both lists.", Union),
+         "The distinct items of both lists.", OfBothLists<Union>),
     Apoc("apoc.coll.unionAll(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
-         "All items of both lists.", UnionAll),
+         "All items of both lists.", OfBothLists<UnionAll>),
     Apoc("apoc.coll.zip(list1 :: LIST<ANY>, list2 :: LIST<ANY>) :: LIST<ANY>",
          "Each item of the first list paired with that of the second at its position.", Zip),
-    Apoc("apoc.convert.toSet(list :: LIST<ANY>) :: LIST<ANY>", "The distinct items.", ToSet),
+    Apoc("apoc.convert.toSet(list :: ANY) :: LIST<ANY>",
+         "The distinct items of apoc.convert.toList().", ToSet),
 };
 
 }  // namespace

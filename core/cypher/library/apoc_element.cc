@@ -59,6 +59,7 @@ Result IsType(EvalContext&, const Datum* args, size_t) {
 
 Result Types(EvalContext&, const Datum* args, size_t) {
   DatumMap types;
+  if (args[0].is_null()) return Datum::Map({});
   for (const auto& [key, value] : args[0].map()) types[key] = Text(TypeOfValue(value));
   return Datum::Map(std::move(types));
 }
@@ -78,13 +79,15 @@ Result Shape(EvalContext&, const Datum* args, size_t) {
 }
 
 Result Property(EvalContext& context, const Datum* args, size_t) {
-  return PropertyOf(args[0], args[1].string(), context);
+  return HasProperties(args[0]) ? PropertyOf(args[0], args[1].string(), context) : Datum();
 }
 
-Result Properties(EvalContext&, const Datum* args, size_t) {
-  if (args[1].is_null()) return args[0];
+Result Properties(EvalContext& context, const Datum* args, size_t) {
+  if (!HasProperties(args[0])) return Datum();
+  GRAPHDB_ASSIGN_OR_RETURN(Datum all, AllProperties(context, args[0]));
+  if (args[1].is_null()) return all;
   const ValueSet keys(args[1].list());
-  DatumMap map = args[0].map();
+  DatumMap map = all.map();
   std::erase_if(map, [&keys](const auto& entry) { return !keys.Contains(Text(entry.first)); });
   return Datum::Map(std::move(map));
 }
@@ -112,7 +115,8 @@ Result PathElements(EvalContext&, const Datum* args, size_t) {
 }
 
 Result NewNode(EvalContext& context, const Datum* args, size_t) {
-  GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> labels, DynamicNames(args[0]));
+  GRAPHDB_ASSIGN_OR_RETURN(std::vector<std::string> labels,
+                           DynamicNames(Datum::List(ItemsOf(args[0]))));
   return VirtualNode(context, std::move(labels), args[1].map());
 }
 
@@ -129,8 +133,9 @@ Result SlicePath(EvalContext&, const Datum* args, size_t) {
   const PathData& path = args[0].path();
   const int64_t hops = std::ssize(path.relationships);
   const int64_t first = std::clamp<int64_t>(args[1].integer(), 0, hops);
-  const int64_t end =
-      args[2].integer() < 0 ? hops : first + std::min(args[2].integer(), hops - first);
+  const int64_t end = args[2].integer() == -1
+                          ? hops
+                          : first + std::clamp<int64_t>(args[2].integer(), 0, hops - first);
   return Datum::Path({{path.nodes.begin() + first, path.nodes.begin() + end + 1},
                       {path.relationships.begin() + first, path.relationships.begin() + end}});
 }
@@ -156,11 +161,11 @@ Result CombinePaths(EvalContext&, const Datum* args, size_t) {
   "][0]][0]][0]"
 
 constexpr FunctionSpec kApocElementFunctions[] = {
-    Apoc("apoc.any.properties(object :: MAP, keys = null :: LIST<STRING>) :: MAP",
+    Apoc("apoc.any.properties(object :: ANY, keys = null :: LIST<STRING>) :: MAP",
          "The properties of a node, a relationship or a map, or only some of them.", Properties),
-    Apoc("apoc.any.property(object :: MAP | NODE | RELATIONSHIP, key :: STRING) :: ANY",
+    Apoc("apoc.any.property(object :: ANY, key :: STRING) :: ANY",
          "One property of a node, a relationship or a map.", Property),
-    Apoc("apoc.create.vNode(labels :: LIST<STRING>, props = {} :: MAP) :: NODE",
+    Apoc("apoc.create.vNode(labels :: LIST<STRING> | NULL, props = {} :: MAP) :: NODE",
          "A node that is not stored.", NewNode, kMakesElements),
     Apoc("apoc.create.vRelationship(from :: NODE, relType :: STRING, props :: MAP, to :: NODE) :: "
          "RELATIONSHIP",
@@ -171,8 +176,8 @@ constexpr FunctionSpec kApocElementFunctions[] = {
          "Whether apoc.meta.cypher.type() gives this name.", IsType),
     Apoc("apoc.meta.cypher.type(value :: ANY) :: STRING",
          "The name of a value's type, such as DATE_TIME or LIST OF STRING.", Type),
-    Apoc("apoc.meta.cypher.types(props :: MAP) :: MAP", "The name of the type of each property.",
-         Types),
+    Apoc("apoc.meta.cypher.types(props :: MAP | NULL) :: MAP",
+         "The name of the type of each property.", Types),
     Apoc("apoc.node.id(node :: NODE) :: INTEGER", "The same as id().", Id),
     Apoc("apoc.node.labels(node :: NODE) :: LIST<STRING>", "The same as labels().", NodeLabels),
     Apoc("apoc.path.combine(path1 :: PATH | NULL, path2 :: PATH | NULL) :: PATH",
@@ -202,11 +207,13 @@ constexpr FunctionSpec kApocElementFunctions[] = {
         "apoc.node.relationship.types(node :: NODE, relTypes = \"\" :: STRING) :: LIST<STRING>",
         "The sorted types of a node's relationships.",
         GRAPHDB_OF_RELATIONSHIPS("-[`hop `]-", "apoc.coll.sort(apoc.coll.toSet(`all `))")),
-    Expanded("apoc.nodes.connected(start :: NODE, end :: NODE, types = \"\" :: STRING) :: BOOLEAN",
-             "Whether a relationship that the filter allows connects two nodes.",
-             "[`arguments ` IN [$0] | [`node ` IN [`arguments `[0]] WHERE `node ` IS NOT NULL | "
-             "size([(`node `)-[`hop `]-(`other `) WHERE `other ` = `arguments `[1] AND "
-             "graphdb.follows(`hop `, `node `, `arguments `[2]) | 1]) > 0][0]][0]"),
+    Expanded(
+        "apoc.nodes.connected(start :: NODE, end :: NODE, types = \"\" :: STRING) :: BOOLEAN",
+        "Whether a relationship that the filter allows connects two nodes, or they are the same.",
+        "coalesce([`arguments ` IN [$0] | [`node ` IN [`arguments `[0]] WHERE `node ` IS NOT NULL "
+        "| `node ` = `arguments `[1] OR "
+        "size([(`node `)-[`hop `]-(`other `) WHERE `other ` = `arguments `[1] AND "
+        "graphdb.follows(`hop `, `node `, `arguments `[2]) | 1]) > 0][0]][0], false)"),
     Expanded("apoc.create.uuid() :: STRING", "The same as randomUUID().", "randomUUID()"),
 };
 

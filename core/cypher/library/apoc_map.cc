@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
@@ -17,22 +16,26 @@ namespace graphdb::cypher {
 namespace library {
 namespace {
 
+DatumMap EntriesOrNone(const Datum& map) { return map.is_null() ? DatumMap() : map.map(); }
+
 void SetPairs(const DatumList& pairs, DatumMap& map) {
   for (const Datum& pair : pairs) {
     const DatumList& items = pair.list();
-    if (!items.empty()) map[PlainText(items[0])] = items.size() > 1 ? items[1] : Datum();
+    if (items.empty() || items[0].is_null()) continue;
+    map[JavaText(items[0])] = items.size() > 1 ? items[1] : Datum();
   }
 }
 
 void SetAlternating(const DatumList& items, DatumMap& map) {
   for (size_t i = 0; i < items.size(); i += 2) {
-    map[PlainText(items[i])] = i + 1 < items.size() ? items[i + 1] : Datum();
+    if (!items[i].is_null())
+      map[JavaText(items[i])] = i + 1 < items.size() ? items[i + 1] : Datum();
   }
 }
 
 template <void (*kSet)(const DatumList&, DatumMap&), bool kOnMap>
 Result Build(EvalContext&, const Datum* args, size_t) {
-  DatumMap map = kOnMap ? args[0].map() : DatumMap();
+  DatumMap map = kOnMap ? EntriesOrNone(args[0]) : DatumMap();
   kSet(args[kOnMap ? 1 : 0].list(), map);
   return Datum::Map(std::move(map));
 }
@@ -49,10 +52,12 @@ Result FromLists(EvalContext&, const Datum* args, size_t) {
   return WithLists("apoc.map.fromLists", {}, args[0].list(), args[1].list());
 }
 Result SetLists(EvalContext&, const Datum* args, size_t) {
-  return WithLists("apoc.map.setLists", args[0].map(), args[1].list(), args[2].list());
+  return WithLists("apoc.map.setLists", EntriesOrNone(args[0]), args[1].list(), args[2].list());
 }
 Result SetKey(EvalContext&, const Datum* args, size_t) {
-  return WithLists("", args[0].map(), {args[1]}, {args[2]});
+  DatumMap map = EntriesOrNone(args[0]);
+  SetAlternating({args[1], args[2]}, map);
+  return Datum::Map(std::move(map));
 }
 
 Result Merged(EvalContext& context, const DatumList& maps) {
@@ -72,41 +77,45 @@ Result MergeList(EvalContext& context, const Datum* args, size_t) {
   return Merged(context, args[0].list());
 }
 
-// With `recursive`, an inner map or list that becomes empty is removed too.
+// With `recursive`, an inner map or list that is empty afterwards is removed too.
 // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-Datum WithoutKeys(const Datum& value, const ValueSet& keys, bool recursive) {
-  if (value.is_list()) {
-    DatumList items;
-    for (const Datum& item : value.list()) {
-      Datum rest = WithoutKeys(item, keys, recursive);
-      if (!rest.is_map() || !rest.map().empty()) items.push_back(std::move(rest));
-    }
-    return Datum::List(std::move(items));
-  }
-  if (!value.is_map()) return value;
+Datum WithoutKeys(const DatumMap& map, const ValueSet& keys, bool recursive) {
+  const auto is_empty_map = [](const Datum& value) {
+    return value.is_map() && value.map().empty();
+  };
   DatumMap kept;
-  for (const auto& [key, item] : value.map()) {
+  for (const auto& [key, value] : map) {
     if (keys.Contains(Text(key))) continue;
-    Datum rest = recursive ? WithoutKeys(item, keys, true) : item;
-    const bool emptied = rest.depth() == 1 && rest.MemoryBytes() < item.MemoryBytes() &&
-                         (rest.is_map() ? rest.map().empty() : rest.list().empty());
-    if (!emptied) kept[key] = std::move(rest);
+    Datum rest = recursive && value.is_map() ? WithoutKeys(value.map(), keys, true) : value;
+    if (recursive && value.is_list()) {
+      DatumList items;
+      for (const Datum& item : value.list())
+        items.push_back(item.is_map() ? WithoutKeys(item.map(), keys, true) : item);
+      std::erase_if(items, is_empty_map);
+      if (items.empty()) continue;
+      rest = Datum::List(std::move(items));
+    }
+    if (!recursive || !is_empty_map(rest)) kept[key] = std::move(rest);
   }
   return Datum::Map(std::move(kept));
 }
 
-Result RemoveKeys(EvalContext&, const Datum* args, size_t) {
-  return WithoutKeys(args[0], ValueSet(ItemsOf(args[1])),
+Result RemoveKeys(EvalContext& context, const Datum* args, size_t) {
+  const bool several = args[1].is_list();
+  WarnOfOtherOptions(context, several ? "apoc.map.removeKeys" : "apoc.map.removeKey", args[2],
+                     {"recursive"});
+  if (!several && (args[1].is_null() || !args[0].map().contains(args[1].string()))) return args[0];
+  return WithoutKeys(args[0].map(), ValueSet(ItemsOf(args[1])),
                      Config("", args[2]).Flag("recursive", false));
 }
 
-Result Clean(EvalContext&, const Datum* args, size_t) {
+Result CleanMap(EvalContext&, const Datum* args, size_t) {
   const ValueSet keys(args[1].list());
   const ValueSet values(args[2].list());
   DatumMap map = args[0].map();
   std::erase_if(map, [&](const auto& entry) {
     return entry.second.is_null() || keys.Contains(Text(entry.first)) ||
-           values.Contains(entry.second);
+           values.Contains(entry.second) || values.Contains(Text(JavaText(entry.second)));
   });
   return Datum::Map(std::move(map));
 }
@@ -141,10 +150,11 @@ Result Submap(EvalContext& context, const Datum* args, size_t count) {
 }
 
 Result Values(EvalContext&, const Datum* args, size_t) {
+  if (args[0].is_null()) return args[1].list().empty() ? Datum::List({}) : Datum();
   DatumList values;
   for (const Datum& key : args[1].list()) {
-    GRAPHDB_ASSIGN_OR_RETURN(Datum value, Lookup(args[0].map(), key.string(), Datum(), false));
-    if (!value.is_null() || args[2].boolean()) values.push_back(std::move(value));
+    if (args[2].boolean() || args[0].map().contains(key.string()))
+      values.push_back(Config("", args[0]).Get(key.string()));
   }
   return Datum::List(std::move(values));
 }
@@ -154,9 +164,10 @@ Result GroupBy(EvalContext& context, const Datum* args, size_t) {
   std::map<std::string, DatumList> groups;
   absl::Status missing;
   for (const Datum& item : args[0].list()) {
+    if (!HasProperties(item)) continue;
     const Result key = PropertyOf(item, args[1].string(), context);
     missing.Update(key.status());  // so that all nodes are fetched at once
-    if (key.ok() && !key->is_null()) groups[PlainText(*key)].push_back(item);
+    if (key.ok() && !key->is_null()) groups[JavaText(*key)].push_back(item);
   }
   GRAPHDB_RETURN_IF_ERROR(missing);
   DatumMap map;
@@ -180,28 +191,29 @@ absl::Status AddFlat(EvalContext& context, const DatumMap& map, const std::strin
   return absl::OkStatus();
 }
 
-Result Flatten(EvalContext& context, const Datum* args, size_t) {
+Result FlattenMap(EvalContext& context, const Datum* args, size_t) {
   DatumMap flat;
   GRAPHDB_RETURN_IF_ERROR(AddFlat(context, args[0].map(), "", args[1].string(), flat));
   return Datum::Map(std::move(flat));
 }
 
 Result SortedProperties(EvalContext&, const Datum* args, size_t) {
-  std::multimap<std::string, Datum> sorted;
-  for (const auto& [key, value] : args[0].map()) {
-    sorted.emplace(args[1].boolean() ? absl::AsciiStrToLower(key) : key,
-                   Datum::List({Text(key), value}));
-  }
+  const DatumMap& map = args[0].map();
   DatumList pairs;
-  for (const auto& [key, pair] : sorted) pairs.push_back(pair);
+  for (const auto& [key, value] :
+       args[1].boolean() ? SortedIgnoringCase(map) : OrderedEntries(map.begin(), map.end())) {
+    pairs.push_back(Datum::List({Text(key), value}));
+  }
   return Datum::List(std::move(pairs));
 }
 
 constexpr FunctionSpec kApocMapFunctions[] = {
     Apoc("apoc.map.clean(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
-         "The map without these keys, these values and nulls.", Clean),
+         "The map without these keys, these values and nulls. A string also stands for the values "
+         "that have this text.",
+         CleanMap),
     Apoc("apoc.map.flatten(map :: MAP, delimiter = \".\" :: STRING) :: MAP",
-         "Replaces inner maps by their entries, with joined keys.", Flatten),
+         "Replaces inner maps by their entries, with joined keys.", FlattenMap),
     Apoc("apoc.map.fromLists(keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
          "A map from a list of keys and a list of values.", FromLists),
     Apoc("apoc.map.fromPairs(pairs :: LIST<LIST<ANY>>) :: MAP",
@@ -224,27 +236,30 @@ constexpr FunctionSpec kApocMapFunctions[] = {
     Apoc("apoc.map.mget(map :: MAP, keys :: LIST<STRING>, values = [] :: LIST<ANY>, fail = true :: "
          "BOOLEAN) :: LIST<ANY>",
          "As apoc.map.get(), for several keys.", GetSeveral),
-    Apoc("apoc.map.removeKey(map :: MAP, key :: STRING, config = {} :: MAP) :: MAP",
-         "The map without a key. With recursive: true, also the inner maps.", RemoveKeys),
+    Apoc("apoc.map.removeKey(map :: MAP, key :: STRING | NULL, config = {} :: MAP) :: MAP",
+         "The map without a key. With recursive: true, also the inner maps, if the outer one has "
+         "the key. Empty maps and lists are then removed too.",
+         RemoveKeys),
     Apoc("apoc.map.removeKeys(map :: MAP, keys :: LIST<STRING>, config = {} :: MAP) :: MAP",
-         "As apoc.map.removeKey(), for several keys.", RemoveKeys),
-    Apoc("apoc.map.setEntry(map :: MAP, key :: STRING, value :: ANY) :: MAP",
+         "As apoc.map.removeKey(), for several keys, which the outer map need not have.",
+         RemoveKeys),
+    Apoc("apoc.map.setEntry(map :: MAP | NULL, key :: STRING | NULL, value :: ANY) :: MAP",
          "The same as apoc.map.setKey().", SetKey),
-    Apoc("apoc.map.setKey(map :: MAP, key :: STRING, value :: ANY) :: MAP",
+    Apoc("apoc.map.setKey(map :: MAP | NULL, key :: STRING | NULL, value :: ANY) :: MAP",
          "The map with an entry added or replaced.", SetKey),
-    Apoc("apoc.map.setLists(map :: MAP, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
+    Apoc("apoc.map.setLists(map :: MAP | NULL, keys :: LIST<STRING>, values :: LIST<ANY>) :: MAP",
          "The map with the entries of apoc.map.fromLists().", SetLists),
-    Apoc("apoc.map.setPairs(map :: MAP, pairs :: LIST<LIST<ANY>>) :: MAP",
+    Apoc("apoc.map.setPairs(map :: MAP | NULL, pairs :: LIST<LIST<ANY>>) :: MAP",
          "The map with the entries of apoc.map.fromPairs().", Build<SetPairs, true>),
-    Apoc("apoc.map.setValues(map :: MAP, pairs :: LIST<ANY>) :: MAP",
+    Apoc("apoc.map.setValues(map :: MAP | NULL, pairs :: LIST<ANY>) :: MAP",
          "The map with the entries of apoc.map.fromValues().", Build<SetAlternating, true>),
     Apoc("apoc.map.sortedProperties(map :: MAP, ignoreCase = true :: BOOLEAN) :: LIST<ANY>",
          "The pairs of key and value, sorted by key.", SortedProperties),
     Apoc("apoc.map.submap(map :: MAP, keys :: LIST<STRING>, values = [] :: LIST<ANY>, fail = true "
          ":: BOOLEAN) :: MAP",
          "As apoc.map.mget(), but as a map.", Submap),
-    Apoc("apoc.map.values(map :: MAP, keys = [] :: LIST<STRING>, addNullsForMissing = false :: "
-         "BOOLEAN) :: LIST<ANY>",
+    Apoc("apoc.map.values(map :: MAP | NULL, keys = [] :: LIST<STRING>, addNullsForMissing = false "
+         ":: BOOLEAN) :: LIST<ANY>",
          "The values of some keys.", Values),
 };
 

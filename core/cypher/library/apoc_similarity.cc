@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/function_tables.h"
@@ -104,19 +105,20 @@ double Jaro(const Pair& pair) {
 Result JaroWinkler(EvalContext& context, const Datum* args, size_t) {
   constexpr double kBoostFrom = 0.7;
   constexpr size_t kPrefixMax = 4;
-  GRAPHDB_ASSIGN_OR_RETURN(const Pair pair, PairOf(context, args));
+  GRAPHDB_ASSIGN_OR_RETURN(Pair pair, PairOf(context, args));
   if (pair.a == pair.b) return Datum::Float(0);
+  if (pair.a.size() > pair.b.size()) std::swap(pair.a, pair.b);
   const double jaro = Jaro(pair);
   const auto common =
       std::mismatch(pair.a.begin(), pair.a.end(), pair.b.begin(), pair.b.end()).first -
       pair.a.begin();
   const size_t prefix = jaro < kBoostFrom ? 0 : std::min(static_cast<size_t>(common), kPrefixMax);
-  return Datum::Float(1 - (jaro + Share(prefix, 10) * (1 - jaro)));
+  return Datum::Float(1 - (jaro + 0.1 * static_cast<double>(prefix) * (1 - jaro)));
 }
 
 // The sorted pairs of neighboring characters within words.
 std::vector<uint64_t> BigramsOf(const std::string& text) {
-  const std::u32string points = CodePointsOf(ToUpperCase(text));
+  const std::u32string points = CodePointsOf(text);
   std::vector<uint64_t> bigrams;
   for (size_t i = 1; i < points.size(); ++i) {
     if (points[i - 1] > U' ' && points[i] > U' ')
@@ -126,14 +128,22 @@ std::vector<uint64_t> BigramsOf(const std::string& text) {
   return bigrams;
 }
 
-Result SorensenDice(EvalContext& context, const Datum* args, size_t) {
+Result SorensenDice(EvalContext& context, const Datum* args, size_t count) {
+  if (count > 2 && args[2].is_null()) return Datum();
   const size_t bytes = args[0].string().size() + args[1].string().size();
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, bytes));
   GRAPHDB_RETURN_IF_ERROR(Reserve(context, bytes * 2 * sizeof(uint64_t)));
-  const std::vector<uint64_t> a = BigramsOf(args[0].string());
-  const std::vector<uint64_t> b = BigramsOf(args[1].string());
-  if (a.empty() && b.empty())
-    return Datum::Float(ToUpperCase(args[0].string()) == ToUpperCase(args[1].string()) ? 1 : 0);
+  const auto normalized = [&](const Datum& text) {
+    std::string upper = ToUpperCaseIn(text.string(), count > 2 ? args[2].string() : "en");
+    absl::RemoveExtraAsciiWhitespace(&upper);
+    return upper;
+  };
+  const std::string first = normalized(args[0]);
+  const std::string second = normalized(args[1]);
+  if (first == second) return Datum::Float(1);
+  const std::vector<uint64_t> a = BigramsOf(first);
+  const std::vector<uint64_t> b = BigramsOf(second);
+  if (a.empty() && b.empty()) return Datum::Float(0);
   std::vector<uint64_t> common;
   std::set_intersection(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(common));
   return Datum::Float(Share(2 * common.size(), a.size() + b.size()));
@@ -154,11 +164,11 @@ constexpr FunctionSpec kApocSimilarityFunctions[] = {
     Apoc("apoc.text.levenshteinSimilarity(text1 :: STRING, text2 :: STRING) :: FLOAT",
          "1 minus the number of edits for each character of the longer string.",
          LevenshteinSimilarity),
-    Apoc(
-        "apoc.text.sorensenDiceSimilarity(text1 :: STRING, text2 :: STRING, languageTag = \"en\" "
-        ":: STRING) :: FLOAT",
-        "The share of the pairs of letters that both strings have, ignoring case and the language.",
-        SorensenDice),
+    Apoc("apoc.text.sorensenDiceSimilarity(text1 :: STRING, text2 :: STRING, [languageTag :: "
+         "STRING]) :: FLOAT",
+         "The share of the pairs of letters that both strings have, in the upper case of the "
+         "language.",
+         SorensenDice),
 };
 
 }  // namespace

@@ -40,9 +40,10 @@ Result Join(EvalContext& context, const Datum* args, size_t) {
 }
 
 // As in Java, a limit of 0 drops empty parts at the end.
-Result Split(EvalContext& context, const Datum* args, size_t) {
+Result Split(EvalContext& context, const Datum* args, size_t count) {
+  if (count > 2 && args[2].is_null()) return Datum();
   const std::string& text = args[0].string();
-  const int64_t limit = args[2].integer();
+  const int64_t limit = count > 2 ? args[2].integer() : 0;
   DatumList parts;
   size_t begin = 0;
   const auto found = [&](const Groups& groups) {
@@ -68,7 +69,13 @@ absl::Status AppendReplacement(absl::string_view with, const Groups& groups, std
       out += with[with[i] == '\\' && more ? ++i : i];
       continue;
     }
-    const auto group = static_cast<size_t>(with[++i] - '0');
+    auto group = static_cast<size_t>(with[++i] - '0');
+    while (i + 1 < with.size() && absl::ascii_isdigit(static_cast<unsigned char>(with[i + 1]))) {
+      const size_t longer = group * 10 + static_cast<size_t>(with[i + 1] - '0');
+      if (longer >= groups.size()) break;
+      group = longer;
+      ++i;
+    }
     if (group >= groups.size()) {
       return InvalidArgument("apoc.text.replace",
                              absl::StrCat("the expression has no group ", group));
@@ -111,28 +118,46 @@ Result RegexGroups(EvalContext& context, const Datum* args, size_t) {
   return Datum::List(std::move(matches));
 }
 
+// A match of indexOf ends at or before `to`, and one of indexesOf begins before it.
 template <bool kAll>
 Result IndexOf(EvalContext& context, const Datum* args, size_t) {
+  if (args[1].is_null()) return kAll ? Datum::List({}) : Datum::Integer(-1);
   const std::string& text = args[0].string();
   const std::string& part = args[1].string();
-  const int64_t to = args[3].integer() < 0 ? INT64_MAX : args[3].integer();
+  const auto length = static_cast<int64_t>(CodePointsOf(text).size());
+  const int64_t from = args[2].integer();
+  const bool to_the_end = args[3].integer() == -1 || args[3].integer() > length;
+  const int64_t to = to_the_end ? length : std::max<int64_t>(args[3].integer(), 0);
+  if (!kAll && part.empty())
+    return Datum::Integer(to_the_end || from < to ? std::clamp<int64_t>(from, 0, length) : -1);
+  const int64_t last = to - (kAll ? 1 : std::ssize(CodePointsOf(part)));
   DatumList places;
   int64_t place = 0;
   size_t counted = 0;
   for (size_t at = FindText(text, part); at != std::string::npos && at < text.size();
-       at = FindText(text, part, at + 1)) {
+       at = FindText(text, part,
+                     at + std::max(1u, DecodeUtf8(absl::string_view(text).substr(at)).bytes))) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + part.size() / sizeof(Datum)));
-    place += static_cast<int64_t>(
-        CodePointsOf(absl::string_view(text).substr(counted, at - counted)).size());
+    place += std::ssize(CodePointsOf(absl::string_view(text).substr(counted, at - counted)));
     counted = at;
-    if (place >= to) break;
-    if (place < args[2].integer()) continue;
+    if (place > last) break;
+    if (place < from) continue;
     if (!kAll) return Datum::Integer(place);
     places.push_back(Datum::Integer(place));
     GRAPHDB_RETURN_IF_ERROR(AllowItems(context, places.size()));
   }
   return kAll ? Datum::List(std::move(places)) : Datum::Integer(-1);
 }
+
+// As Java's trim(), which removes control characters too.
+std::u32string JavaTrimmed(std::u32string text) {
+  const auto is_visible = [](char32_t point) { return point > U' '; };
+  text.erase(std::find_if(text.rbegin(), text.rend(), is_visible).base(), text.end());
+  text.erase(text.begin(), std::find_if(text.begin(), text.end(), is_visible));
+  return text;
+}
+
+bool IsAsciiDigitPoint(char32_t point) { return point >= U'0' && point <= U'9'; }
 
 std::string WithFirstCase(absl::string_view word, bool upper) {
   const size_t first = word.empty() ? 0 : std::max(1u, DecodeUtf8(word).bytes);
@@ -141,70 +166,88 @@ std::string WithFirstCase(absl::string_view word, bool upper) {
       word.substr(first));
 }
 
-template <bool kUpper, bool kAllWords>
+template <bool kUpper>
 Result FirstLetter(EvalContext&, const Datum* args, size_t) {
-  std::string out;
-  for (absl::string_view rest = args[0].string(); !rest.empty();) {
-    const size_t space = kAllWords ? rest.find(' ') : absl::string_view::npos;
-    const absl::string_view word =
-        rest.substr(0, space == absl::string_view::npos ? space : space + 1);
-    out += WithFirstCase(word, kUpper);
-    rest.remove_prefix(word.size());
-  }
-  return Datum::String(std::move(out));
+  return Datum::String(WithFirstCase(args[0].string(), kUpper));
 }
 
-// The runs of letters and digits. With `at_capitals`, a capital after a small letter begins one
-// too.
-absl::StatusOr<std::vector<std::string>> WordsOf(EvalContext& context, const std::string& text,
-                                                 bool at_capitals) {
-  GRAPHDB_RETURN_IF_ERROR(Reserve(context, text.size() * sizeof(std::string) / 2));
-  std::vector<std::string> words;
-  char32_t before = U' ';
-  for (const char32_t point : CodePointsOf(text)) {
-    const bool begins =
-        !IsLetterOrDigit(before) || (at_capitals && IsUpperCase(point) && !IsUpperCase(before));
-    before = point;
-    if (!IsLetterOrDigit(point)) continue;
-    if (begins) words.emplace_back();
-    words.back() += TextOf({&point, 1});
+template <char32_t (*kCase)(char32_t)>
+Result FirstLetters(EvalContext&, const Datum* args, size_t) {
+  std::u32string points = CodePointsOf(args[0].string());
+  for (size_t i = 0; i < points.size(); ++i) {
+    if (i == 0 || points[i - 1] == U' ') points[i] = kCase(points[i]);
   }
-  return words;
+  return Datum::String(TextOf(JavaTrimmed(std::move(points))));
 }
 
 template <bool kUpper>
 Result CamelCase(EvalContext& context, const Datum* args, size_t) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> words,
-                           WordsOf(context, args[0].string(), false));
-  std::string out;
-  for (const std::string& word : words)
-    out += WithFirstCase(ToLowerCase(word), kUpper || !out.empty());
-  return Datum::String(std::move(out));
+  std::u32string joined;
+  std::u32string word;
+  for (const char32_t point : CodePointsOf(args[0].string()) + U' ') {
+    if (IsUnicodeLetter(point) || IsAsciiDigitPoint(point)) {
+      word += point;
+    } else if (!word.empty()) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context, word.size()));
+      word = CodePointsOf(ToLowerCase(TextOf(word)));
+      word[0] = TitleCaseOf(word[0]);
+      joined += std::exchange(word, {});
+    }
+  }
+  return Datum::String(WithFirstCase(TextOf(joined), kUpper));
 }
 
-template <bool kUpper>
+// As in APOC, each character but a small letter or a digit begins a word, and stays in it.
 Result SnakeCase(EvalContext& context, const Datum* args, size_t) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> words,
-                           WordsOf(context, args[0].string(), true));
-  return Text(kUpper ? ToUpperCase(absl::StrJoin(words, "_"))
-                     : ToLowerCase(absl::StrJoin(words, "-")));
+  GRAPHDB_RETURN_IF_ERROR(CountWork(context, args[0].string().size()));
+  std::u32string points = CodePointsOf(args[0].string());
+  const auto of_constant = [](char32_t point) {
+    return IsUpperCase(point) || IsAsciiDigitPoint(point) || point == U'_';
+  };
+  if (std::all_of(points.begin(), points.end(), of_constant))
+    points = CodePointsOf(absl::StrReplaceAll(ToLowerCase(args[0].string()), {{"_", " "}}));
+  std::u32string joined;
+  bool begins = false;
+  for (const char32_t point : points) {
+    begins = begins || !(IsLowerCase(point) || IsAsciiDigitPoint(point));
+    if (point <= U' ') continue;
+    if (std::exchange(begins, false) && !joined.empty()) joined += U'-';
+    joined += point;
+  }
+  return Datum::String(absl::StrReplaceAll(ToLowerCase(TextOf(joined)), {{"--", "-"}}));
+}
+
+// As in APOC, each character but a-z and 0-9 begins a word, and only A-Z and 0-9 are kept.
+Result ConstantCase(EvalContext& context, const Datum* args, size_t) {
+  std::string joined;
+  bool begins = false;
+  for (const char32_t point : CodePointsOf(args[0].string())) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
+    begins = begins || !((point >= U'a' && point <= U'z') || IsAsciiDigitPoint(point));
+    for (const char c : ToUpperCase(TextOf({&point, 1}))) {
+      if (!absl::ascii_isalnum(static_cast<unsigned char>(c))) continue;
+      if (std::exchange(begins, false) && !joined.empty()) joined += '_';
+      joined += c;
+    }
+  }
+  return Datum::String(std::move(joined));
 }
 
 Result SwapCase(EvalContext&, const Datum* args, size_t) {
-  std::string out;
-  for (const char32_t point : CodePointsOf(args[0].string())) {
-    const std::string one = TextOf({&point, 1});
-    out += IsUpperCase(point) ? ToLowerCase(one) : ToUpperCase(one);
-  }
-  return Datum::String(std::move(out));
+  std::u32string points = CodePointsOf(args[0].string());
+  for (char32_t& point : points)
+    point = IsLowerCase(point) ? UpperCaseOf(point) : LowerCaseOf(point);
+  return Datum::String(TextOf(points));
 }
 
-Result Slug(EvalContext& context, const Datum* args, size_t) {
+Result Slug(EvalContext& context, const Datum* args, size_t count) {
+  if (count > 1 && args[1].is_null()) return Datum();
+  const std::string delimiter = count > 1 ? args[1].string() : "-";
   std::string out;
   bool between = false;
-  for (const char32_t point : CodePointsOf(TrimText(args[0].string(), true, true, std::nullopt))) {
-    const bool kept = IsLetterOrDigit(point) || point == U'_';
-    if (kept || !between) out += kept ? TextOf({&point, 1}) : args[1].string();
+  for (const char32_t point : JavaTrimmed(CodePointsOf(args[0].string()))) {
+    const bool kept = IsUnicodeLetter(point) || IsAsciiDigitPoint(point) || point == U'_';
+    if (kept || !between) out += kept ? TextOf({&point, 1}) : delimiter;
     between = !kept;
     GRAPHDB_RETURN_IF_ERROR(AllowText(context, out.size()));
   }
@@ -215,7 +258,7 @@ std::string Cleaned(const std::string& text) {
   const std::string spelled =
       absl::StrReplaceAll(ToLowerCase(text), {{"ä", "ae"}, {"ö", "oe"}, {"ü", "ue"}, {"ß", "ss"}});
   std::u32string points = CodePointsOf(NormalizeText(spelled, "NFD").value_or(""));
-  std::erase_if(points, [](char32_t point) { return !IsLetterOrDigit(point); });
+  std::erase_if(points, [](char32_t point) { return !IsLetterOrNumber(point); });
   return TextOf(points);
 }
 
@@ -248,8 +291,10 @@ Result Pad(EvalContext& context, const Datum* args, size_t) {
 }
 
 Result Format(EvalContext& context, const Datum* args, size_t) {
+  if (args[1].is_null()) return args[0];
   GRAPHDB_ASSIGN_OR_RETURN(
-      std::string text, FormatText(context, "apoc.text.format", args[0].string(), args[1].list()));
+      std::string text,
+      FormatText(context, "apoc.text.format", args[0].string(), args[1].list(), args[2].string()));
   return Datum::String(std::move(text));
 }
 
@@ -309,16 +354,29 @@ Result Code(EvalContext&, const Datum* args, size_t) {
   return Text(TextOf(std::u32string(1, static_cast<char32_t>(number))));
 }
 
+// As in APOC, a negative number shows its lowest 32 bits.
 Result HexValue(EvalContext&, const Datum* args, size_t) {
-  const auto number = static_cast<uint64_t>(args[0].integer());
-  return Text(absl::StrFormat("%0*X",
-                              number > UINT32_MAX   ? 16
-                              : number > UINT16_MAX ? 8
-                                                    : 4,
-                              number));
+  const int64_t number = args[0].integer();
+  if (number > UINT32_MAX) return Text(absl::StrFormat("%016X", number));
+  return Text(absl::StrFormat("%0*X", number > UINT16_MAX ? 8 : 4, static_cast<uint32_t>(number)));
 }
 
-Result ByteCount(EvalContext&, const Datum* args, size_t) { return Count(args[0].string().size()); }
+Result ByteCount(EvalContext&, const Datum* args, size_t) {
+  const std::string charset =
+      absl::StrReplaceAll(absl::AsciiStrToUpper(args[1].string()), {{"-", ""}, {"_", ""}});
+  if (charset == "UTF8") return Count(args[0].string().size());
+  const std::u32string points = CodePointsOf(args[0].string());
+  const size_t units = points.size() + static_cast<size_t>(std::ranges::count_if(
+                                           points, [](char32_t one) { return one > 0xffff; }));
+  if (charset == "UTF16") return Count(units == 0 ? 0 : 2 * units + 2);  // with a byte order mark
+  if (charset == "UTF16BE" || charset == "UTF16LE") return Count(2 * units);
+  if (absl::StartsWith(charset, "UTF32")) return Count(4 * points.size());
+  for (const absl::string_view narrow : {"ASCII", "USASCII", "ISO8859", "LATIN", "WINDOWS125"}) {
+    if (absl::StartsWith(charset, narrow)) return Count(points.size());
+  }
+  return InvalidArgument("apoc.text.byteCount",
+                         "the charset must be UTF-8, UTF-16, UTF-32, US-ASCII or one of ISO-8859");
+}
 
 // The distinct characters of a class such as "a-f0-9". A range must lie within ASCII.
 std::u32string AlphabetOf(const std::u32string& valid) {
@@ -354,14 +412,15 @@ constexpr FunctionSpec kApocTextFunctions[] = {
          "Decodes the variant of Base64 for URLs.", Base64Decode),
     Apoc("apoc.text.base64UrlEncode(url :: STRING) :: STRING",
          "Encodes a string in the variant of Base64 for URLs.", Base64Encode<true>),
-    Apoc("apoc.text.byteCount(text :: STRING) :: INTEGER", "The number of bytes in UTF-8.",
-         ByteCount),
+    Apoc("apoc.text.byteCount(text :: STRING, charset = \"UTF-8\" :: STRING) :: INTEGER",
+         "The number of bytes in an encoding.", ByteCount),
     Apoc("apoc.text.camelCase(text :: STRING) :: STRING", "Joins the words likeThis.",
          CamelCase<false>),
     Apoc("apoc.text.capitalize(text :: STRING) :: STRING", "Puts the first letter in upper case.",
-         FirstLetter<true, false>),
+         FirstLetter<true>),
     Apoc("apoc.text.capitalizeAll(text :: STRING) :: STRING",
-         "Puts the first letter of each word in upper case.", FirstLetter<true, true>),
+         "Puts the first letter of each word in upper case, and trims the string.",
+         FirstLetters<TitleCaseOf>),
     Apoc("apoc.text.charAt(text :: STRING, index :: INTEGER) :: INTEGER",
          "The code point at a position.", CharAt),
     Apoc("apoc.text.clean(text :: STRING) :: STRING",
@@ -370,20 +429,22 @@ constexpr FunctionSpec kApocTextFunctions[] = {
     Apoc("apoc.text.compareCleaned(text1 :: STRING | NULL, text2 :: STRING | NULL) :: BOOLEAN",
          "Whether two strings are equal after apoc.text.clean().", CompareCleaned),
     Apoc("apoc.text.decapitalize(text :: STRING) :: STRING", "Puts the first letter in lower case.",
-         FirstLetter<false, false>),
+         FirstLetter<false>),
     Apoc("apoc.text.decapitalizeAll(text :: STRING) :: STRING",
-         "Puts the first letter of each word in lower case.", FirstLetter<false, true>),
-    Apoc("apoc.text.format(text :: STRING, params :: LIST<ANY>, language = \"en\" :: STRING) :: "
-         "STRING",
-         "Fills in %s, %d, %x, %f, %e and %b, with widths and precisions. The language is ignored.",
+         "Puts the first letter of each word in lower case, and trims the string.",
+         FirstLetters<LowerCaseOf>),
+    Apoc("apoc.text.format(text :: STRING, params :: LIST<ANY> | NULL, language = \"en\" :: "
+         "STRING) :: STRING",
+         "Fills in %s, %b, %d, %o, %x, %e, %f and %g as Java's String.format does. The language "
+         "selects the separators of numbers.",
          Format),
     Apoc("apoc.text.hexValue(value :: INTEGER) :: STRING",
          "An integer in 4, 8 or 16 hexadecimal digits.", HexValue),
-    Apoc("apoc.text.indexesOf(text :: STRING, lookup :: STRING, from = 0 :: INTEGER, to = -1 :: "
-         "INTEGER) :: LIST<INTEGER>",
+    Apoc("apoc.text.indexesOf(text :: STRING, lookup :: STRING | NULL, from = 0 :: INTEGER, to = "
+         "-1 :: INTEGER) :: LIST<INTEGER>",
          "All positions at which a string occurs.", IndexOf<true>),
-    Apoc("apoc.text.indexOf(text :: STRING, lookup :: STRING, from = 0 :: INTEGER, to = -1 :: "
-         "INTEGER) :: INTEGER",
+    Apoc("apoc.text.indexOf(text :: STRING, lookup :: STRING | NULL, from = 0 :: INTEGER, to = -1 "
+         ":: INTEGER) :: INTEGER",
          "The first position at which a string occurs, or -1.", IndexOf<false>),
     Apoc("apoc.text.join(texts :: LIST<ANY>, delimiter :: STRING) :: STRING",
          "Joins the items with a delimiter between them.", Join),
@@ -398,21 +459,22 @@ constexpr FunctionSpec kApocTextFunctions[] = {
     Apoc("apoc.text.repeat(item :: STRING, count :: INTEGER) :: STRING", "Repeats a string.",
          Repeat),
     Apoc("apoc.text.replace(text :: STRING, regex :: STRING, replacement :: STRING) :: STRING",
-         "Replaces each match. $0 to $9 stand for the match and its groups.", Replace),
+         "Replaces each match. $0 stands for the match, and $1, $2 and so on for its groups.",
+         Replace),
     Apoc("apoc.text.rpad(text :: STRING, count :: INTEGER, delimiter = \" \" :: STRING) :: STRING",
          "Pads a string at its end to a length.", Pad<false>),
-    Apoc("apoc.text.slug(text :: STRING, delimiter = \"-\" :: STRING) :: STRING",
-         "Replaces what lies between words by a delimiter.", Slug),
-    Apoc("apoc.text.snakeCase(text :: STRING) :: STRING", "Joins the words like-this.",
-         SnakeCase<false>),
-    Apoc("apoc.text.split(text :: STRING, regex :: STRING, limit = 0 :: INTEGER) :: LIST<STRING>",
-         "The parts between the matches, at most limit if that is positive. With 0, empty parts at "
+    Apoc("apoc.text.slug(text :: STRING, [delimiter :: STRING]) :: STRING",
+         "Replaces what lies between words by a delimiter, by default a hyphen.", Slug),
+    Apoc("apoc.text.snakeCase(text :: STRING) :: STRING", "Joins the words like-this.", SnakeCase),
+    Apoc("apoc.text.split(text :: STRING, regex :: STRING, [limit :: INTEGER]) :: LIST<STRING>",
+         "The parts between the matches, at most limit if that is positive. With 0 or no limit, "
+         "empty parts at "
          "the end are dropped.",
          Split),
     Apoc("apoc.text.swapCase(text :: STRING) :: STRING", "Exchanges upper and lower case.",
          SwapCase),
-    Apoc("apoc.text.toUpperCase(text :: STRING) :: STRING", "Joins the words LIKE_THIS.",
-         SnakeCase<true>),
+    Apoc("apoc.text.toUpperCase(text :: STRING) :: STRING",
+         "Joins the words LIKE_THIS. Each capital begins a word.", ConstantCase),
     Apoc("apoc.text.upperCamelCase(text :: STRING) :: STRING", "Joins the words LikeThis.",
          CamelCase<true>),
     Apoc("apoc.text.urldecode(text :: STRING) :: STRING", "Decodes the value of a form in a URL.",

@@ -1,5 +1,4 @@
-// Fills a format as Java's String.format does, for %s, %d, %x, %f, %e, %b, %n and %%, with an
-// argument's number, the flags '-', '0' and '+', a width and a precision.
+// Fills a format as Java's String.format does, for all conversions but %a, %h and %t.
 //
 // Uses only the EvalContext that it is given.
 #pragma once
@@ -11,8 +10,9 @@
 
 namespace graphdb::cypher::library {
 
-// An error names `call`.
+// An error names `call`. `language` is an ISO 639 code, which selects the separators of numbers.
 absl::StatusOr<std::string> FormatText(EvalContext& context, absl::string_view call,
-                                       absl::string_view format, const DatumList& values);
+                                       absl::string_view format, const DatumList& values,
+                                       absl::string_view language = "en");
 
 }  // namespace graphdb::cypher::library

@@ -29,9 +29,12 @@ std::string Converted(absl::string_view text, const Convert& convert) {
 
 }  // namespace
 
-std::string ToUpperCase(absl::string_view text) {
-  return Converted(text, [](icu::StringPiece source, icu::ByteSink& sink, UErrorCode& error) {
-    icu::CaseMap::utf8ToUpper("", 0, source, sink, nullptr, error);
+std::string ToUpperCase(absl::string_view text) { return ToUpperCaseIn(text, ""); }
+
+std::string ToUpperCaseIn(absl::string_view text, absl::string_view language_tag) {
+  const std::string language(language_tag.substr(0, language_tag.find('-')));
+  return Converted(text, [&](icu::StringPiece source, icu::ByteSink& sink, UErrorCode& error) {
+    icu::CaseMap::utf8ToUpper(language.c_str(), 0, source, sink, nullptr, error);
   });
 }
 
@@ -94,9 +97,23 @@ std::string TextOf(std::u32string_view code_points) {
   return text;
 }
 
-bool IsLetterOrDigit(char32_t code_point) {
-  return u_isalnum(static_cast<UChar32>(code_point)) != 0;
+bool IsUnicodeLetter(char32_t code_point) {
+  return u_isalpha(static_cast<UChar32>(code_point)) != 0;
+}
+bool IsLetterOrNumber(char32_t code_point) {
+  return (U_GET_GC_MASK(static_cast<UChar32>(code_point)) & (U_GC_L_MASK | U_GC_N_MASK)) != 0;
 }
 bool IsUpperCase(char32_t code_point) { return u_isupper(static_cast<UChar32>(code_point)) != 0; }
+bool IsLowerCase(char32_t code_point) { return u_islower(static_cast<UChar32>(code_point)) != 0; }
+
+char32_t UpperCaseOf(char32_t code_point) {
+  return static_cast<char32_t>(u_toupper(static_cast<UChar32>(code_point)));
+}
+char32_t LowerCaseOf(char32_t code_point) {
+  return static_cast<char32_t>(u_tolower(static_cast<UChar32>(code_point)));
+}
+char32_t TitleCaseOf(char32_t code_point) {
+  return static_cast<char32_t>(u_totitle(static_cast<UChar32>(code_point)));
+}
 
 }  // namespace graphdb::cypher

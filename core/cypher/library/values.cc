@@ -2,17 +2,21 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <memory>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/temporal_pattern.h"
+#include "core/cypher/library/unicode_text.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
+#include "core/graph/temporal_text.h"
 
 namespace graphdb::cypher::library {
 namespace {
@@ -42,6 +46,36 @@ std::string PlainText(const Datum& value) {
   return value.is_temporal() ? IsoText(value.temporal()) : value.ToString();
 }
 
+// NOLINTBEGIN(misc-no-recursion): the depth of a value is limited.
+std::string JavaText(const Datum& value, absl::string_view null_text) {
+  const auto id = [](auto number) { return static_cast<int64_t>(number.value()); };
+  std::vector<std::string> parts;
+  switch (value.kind()) {
+    case Datum::Kind::kNull:
+      return std::string(null_text);
+    case Datum::Kind::kTemporal:
+      return graph::TemporalText(value.temporal());
+    case Datum::Kind::kNode:
+      return absl::StrCat("Node[", id(value.node()->node.id), "]");
+    case Datum::Kind::kRelationship: {
+      const graph::Relationship& hop = value.relationship()->relationship;
+      return absl::StrCat("(", id(hop.start), ")-[", hop.type, ",", id(hop.id), "]->(", id(hop.end),
+                          ")");
+    }
+    case Datum::Kind::kMap:
+      for (const auto& [key, item] : value.map())
+        parts.push_back(absl::StrCat(key, "=", JavaText(item, null_text)));
+      return absl::StrCat("{", absl::StrJoin(parts, ", "), "}");
+    case Datum::Kind::kList:
+    case Datum::Kind::kBytes:
+      for (const Datum& item : ConvertedToList(value)) parts.push_back(JavaText(item, null_text));
+      return absl::StrCat("[", absl::StrJoin(parts, ", "), "]");
+    default:
+      return PlainText(value);
+  }
+}
+// NOLINTEND(misc-no-recursion)
+
 bool IsTruthy(const Datum& value) {
   if (value.is_boolean()) return value.boolean();
   if (value.is_number()) return value.number() != 0;
@@ -56,6 +90,13 @@ DatumList ItemsOf(const Datum& value) {
   return value.is_null() ? DatumList() : DatumList(1, value);
 }
 
+DatumList ConvertedToList(const Datum& value) {
+  if (!value.is_bytes()) return value.is_path() ? ElementsOf(value.path()) : ItemsOf(value);
+  DatumList bytes;
+  for (const char byte : value.bytes()) bytes.push_back(Datum::Integer(static_cast<int8_t>(byte)));
+  return bytes;
+}
+
 DatumList ElementsOf(const PathData& path) {
   DatumList elements = {Datum::Node(path.nodes[0])};
   for (size_t i = 0; i < path.relationships.size(); ++i) {
@@ -63,6 +104,22 @@ DatumList ElementsOf(const PathData& path) {
     elements.push_back(Datum::Node(path.nodes[i + 1]));
   }
   return elements;
+}
+
+OrderedEntries SortedIgnoringCase(const DatumMap& map) {
+  std::multimap<std::string, const DatumMap::value_type*> sorted;
+  for (const auto& entry : map) sorted.emplace(ToLowerCase(entry.first), &entry);
+  OrderedEntries entries;
+  for (const auto& [lower, entry] : sorted) entries.emplace_back(*entry);
+  return entries;
+}
+
+void WarnOfOtherOptions(EvalContext& context, absl::string_view call, const Datum& config,
+                        std::initializer_list<absl::string_view> known) {
+  for (const auto& [key, value] : config.map()) {
+    if (value.is_null() || std::ranges::find(known, key) != known.end()) continue;
+    if (context.ignore_option != nullptr) context.ignore_option(context.owner, call, key);
+  }
 }
 
 absl::Status AllowText(EvalContext& context, uint64_t bytes, uint64_t times) {

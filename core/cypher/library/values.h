@@ -5,7 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -41,12 +43,27 @@ Datum Texts(const Strings& strings) {
 }
 // A string as it is, and anything else as toString() or a result table would show it.
 std::string PlainText(const Datum& value);
+// As toString() of the Java object that APOC receives for the value, with the keys of a map sorted.
+std::string JavaText(const Datum& value, absl::string_view null_text = "null");
 // False for null, false, 0, an empty string and the strings "false", "no" and "0".
 bool IsTruthy(const Datum& value);
+inline bool HasProperties(const Datum& value) {
+  return value.is_map() || value.is_node() || value.is_relationship();
+}
 // The items of a list, nothing for null, and otherwise the value alone.
 DatumList ItemsOf(const Datum& value);
+// As ItemsOf, but a path gives its elements and a byte array its bytes.
+DatumList ConvertedToList(const Datum& value);
 // The nodes and relationships of a path in turn.
 DatumList ElementsOf(const PathData& path);
+
+using OrderedEntries = std::vector<std::pair<std::string, Datum>>;
+OrderedEntries SortedIgnoringCase(const DatumMap& map);
+
+// For a function: gives the statement a notification for each key of `config` that is not among
+// `known`.
+void WarnOfOtherOptions(EvalContext& context, absl::string_view call, const Datum& config,
+                        std::initializer_list<absl::string_view> known);
 
 // Both check a result against the limits before it is built.
 absl::Status AllowText(EvalContext& context, uint64_t bytes, uint64_t times = 1);
