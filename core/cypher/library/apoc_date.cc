@@ -10,8 +10,11 @@
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/temporal_format.h"
 #include "core/cypher/library/temporal_pattern.h"
+#include "core/cypher/library/temporal_scan.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/library/zone_names.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/calendar.h"
 #include "core/graph/temporal_text.h"
@@ -35,10 +38,12 @@ constexpr Unit kUnits[] = {{" ms milli millis milliseconds ", 1, "millisecond"},
                            {" m minute minutes ", 60'000, "minute"},
                            {" h hour hours ", 3'600'000, "hour"},
                            {" d day days ", 86'400'000, "day"},
+                           {" w weekday weekdays ", 0, "dayOfWeek"},
                            {" month months ", 0, "month"},
                            {" year years ", 0, "year"}};
 
 absl::StatusOr<Unit> UnitOf(const Datum& name, bool of_field = false) {
+  if (name.is_null()) return kUnits[0];
   for (const Unit& unit : kUnits) {
     const bool named =
         absl::StrContains(unit.names, absl::StrCat(" ", absl::AsciiStrToLower(name.string()), " "));
@@ -75,15 +80,41 @@ Result InstantOf(const Datum& time, const Datum& unit, const Datum& zone_name) {
   return TemporalResult(instant);
 }
 
-Result Formatted(const Temporal& value, absl::string_view format) {
-  absl::StatusOr<std::string> text = FormatTemporal(value, format);
+absl::StatusOr<TemporalPattern> PatternOf(const Datum& format, PatternDialect dialect) {
+  const bool by_default = dialect == PatternDialect::kSimpleDate && format.string().empty();
+  absl::StatusOr<TemporalPattern> pattern =
+      CompilePattern(by_default ? "yyyy-MM-dd HH:mm:ss" : format.string(), dialect);
+  if (!pattern.ok()) return AsArgumentError(pattern.status());
+  return pattern;
+}
+
+Result Formatted(const Temporal& value, const Datum& format, PatternDialect dialect,
+                 TemporalParts given = {}) {
+  GRAPHDB_ASSIGN_OR_RETURN(const TemporalPattern pattern, PatternOf(format, dialect));
+  if (value.is_duration()) return Datum::String(FormatDuration(value, pattern));
+  absl::StatusOr<std::string> text = FormatTemporal(value, pattern, given);
   if (!text.ok()) return AsArgumentError(text.status());
   return Datum::String(*std::move(text));
 }
 
-Result ParsedInstant(const Datum& text, const Datum& format, const Datum& zone_name) {
+absl::StatusOr<ScannedTemporal> Scanned(EvalContext& context, const Datum& text,
+                                        const Datum& format, PatternDialect dialect,
+                                        const graph::Zone& zone) {
+  GRAPHDB_ASSIGN_OR_RETURN(const TemporalPattern pattern, PatternOf(format, dialect));
+  absl::StatusOr<ScannedTemporal> scanned =
+      ScanTemporal(text.string(), pattern, zone, context.unix_ms);
+  if (!scanned.ok()) return AsArgumentError(scanned.status());
+  GRAPHDB_RETURN_IF_ERROR(TemporalResult(scanned->value).status());
+  return scanned;
+}
+
+// The result is in the named zone, even if the text has another.
+Result ParsedInstant(EvalContext& context, const Datum& text, const Datum& format,
+                     const Datum& zone_name) {
   GRAPHDB_ASSIGN_OR_RETURN(const graph::Zone zone, ZoneNamed(zone_name));
-  return TemporalResult(ParseFormatted(text.string(), format.string(), zone));
+  GRAPHDB_ASSIGN_OR_RETURN(const ScannedTemporal scanned,
+                           Scanned(context, text, format, PatternDialect::kSimpleDate, zone));
+  return TemporalResult(graph::AtInstant(scanned.value.epoch_seconds(), scanned.value.nanos, zone));
 }
 
 Result NumberOf(const Datum& instant, const Datum& unit) {
@@ -98,19 +129,20 @@ Result NumberOf(const Datum& instant, const Datum& unit) {
   return Datum::Integer(number);
 }
 
-Result Format(EvalContext&, const Datum* args, size_t) {
+Result FormatTime(EvalContext&, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(const Datum instant, InstantOf(args[0], args[1], args[3]));
-  return Formatted(instant.temporal(), args[2].string());
+  return Formatted(instant.temporal(), args[2], PatternDialect::kSimpleDate);
 }
 
 Result ToIso(EvalContext&, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(const Datum instant, InstantOf(args[0], args[1], Text("")));
-  return Formatted(instant.temporal(), "date_time");
+  return Formatted(instant.temporal(), Text("yyyy-MM-dd'T'HH:mm:ss.SSSX"),
+                   PatternDialect::kSimpleDate);
 }
 
-Result Parse(EvalContext&, const Datum* args, size_t) {
-  if (args[0].string().empty()) return Datum();
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum instant, ParsedInstant(args[0], args[2], args[3]));
+Result Parse(EvalContext& context, const Datum* args, size_t) {
+  if (absl::StripAsciiWhitespace(args[0].string()).empty()) return Datum();
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum instant, ParsedInstant(context, args[0], args[2], args[3]));
   return NumberOf(instant, args[1]);
 }
 
@@ -121,10 +153,11 @@ Result FromIso(EvalContext&, const Datum* args, size_t) {
   return NumberOf(instant, Text("ms"));
 }
 
-Result ConvertFormat(EvalContext&, const Datum* args, size_t) {
+Result ConvertFormat(EvalContext& context, const Datum* args, size_t) {
   if (args[0].string().empty()) return Datum();
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum instant, ParsedInstant(args[0], args[1], Text("")));
-  return Formatted(instant.temporal(), args[2].string());
+  GRAPHDB_ASSIGN_OR_RETURN(const ScannedTemporal scanned,
+                           Scanned(context, args[0], args[1], PatternDialect::kJavaTime, {}));
+  return Formatted(scanned.value, args[2], PatternDialect::kJavaTime, scanned.given);
 }
 
 Result Convert(EvalContext&, const Datum* args, size_t) {
@@ -150,45 +183,57 @@ Result CurrentTimestamp(EvalContext& context, const Datum*, size_t) {
 }
 
 Result FormatValue(EvalContext&, const Datum* args, size_t) {
-  if (args[0].is_duration())
-    return InvalidArgument("apoc.temporal.format", "a duration cannot be formatted");
-  return Formatted(args[0].temporal(), args[1].string());
+  if (!args[0].is_temporal()) return args[0].is_null() ? Datum() : Text(JavaText(args[0]));
+  return Formatted(args[0].temporal(), args[1],
+                   args[0].is_duration() ? PatternDialect::kDuration : PatternDialect::kJavaTime);
 }
 
-Result ToZoned(EvalContext&, const Datum* args, size_t) {
-  return ParsedInstant(args[0], args[1], args[2]);
+Result FormatDurationValue(EvalContext& context, const Datum* args, size_t count) {
+  if (args[0].is_duration()) return FormatValue(context, args, count);
+  return InvalidArgument("apoc.temporal.formatDuration",
+                         "the value is not a duration; use apoc.temporal.format()");
+}
+
+Result ToZoned(EvalContext& context, const Datum* args, size_t) {
+  return ParsedInstant(context, args[0], args[1], args[2]);
 }
 
 constexpr FunctionSpec kApocDateFunctions[] = {
-    Apoc("apoc.date.add(time :: INTEGER | FLOAT, unit :: STRING, addValue :: INTEGER | FLOAT, "
-         "addUnit :: STRING) :: INTEGER",
+    Apoc("apoc.date.add(time :: INTEGER | FLOAT, unit :: STRING | NULL, addValue :: INTEGER | "
+         "FLOAT, addUnit :: STRING | NULL) :: INTEGER",
          "Adds a time in one unit to a time in another.", Add),
-    Apoc("apoc.date.convert(time :: INTEGER | FLOAT, unit :: STRING, toUnit :: STRING) :: INTEGER",
+    Apoc("apoc.date.convert(time :: INTEGER | FLOAT, unit :: STRING | NULL, toUnit :: STRING | "
+         "NULL) :: INTEGER",
          "Converts between the units ms, s, m, h and d.", Convert),
     Apoc("apoc.date.convertFormat(temporal :: STRING, currentFormat :: STRING, convertTo = "
          "\"yyyy-MM-dd\" :: STRING) :: STRING",
-         "Reads a date in one format and writes it in another.", ConvertFormat),
+         "Reads a date in one format and writes it in another, with the letters of "
+         "DateTimeFormatter.",
+         ConvertFormat),
     Apoc("apoc.date.currentTimestamp() :: INTEGER", "The same as timestamp().", CurrentTimestamp,
          kReadsClock),
     Apoc("apoc.date.field(time :: INTEGER | FLOAT, unit = \"d\" :: STRING, timezone = \"UTC\" :: "
          "STRING) :: INTEGER",
-         "A field, from ms to year, of the instant at so many milliseconds since 1970.", FieldOf),
+         "A field, from ms to year or weekday, of the instant at so many milliseconds since 1970.",
+         FieldOf),
     Apoc("apoc.date.format(time :: INTEGER | FLOAT, unit = \"ms\" :: STRING, format = \"yyyy-MM-dd "
          "HH:mm:ss\" :: STRING, timezone = \"\" :: STRING) :: STRING",
-         "Formats a time since 1970.", Format),
+         "Formats a time since 1970, with the letters of Java's SimpleDateFormat.", FormatTime),
     Apoc("apoc.date.fromISO8601(time :: STRING) :: INTEGER",
          "The milliseconds from 1970 to an instant in ISO 8601.", FromIso),
     Apoc("apoc.date.parse(time :: STRING, unit = \"ms\" :: STRING, format = \"yyyy-MM-dd "
          "HH:mm:ss\" :: STRING, timezone = \"\" :: STRING) :: INTEGER",
-         "The time from 1970 to a formatted date.", Parse),
+         "The time from 1970 to a date that SimpleDateFormat reads.", Parse),
     Apoc("apoc.date.toISO8601(time :: INTEGER | FLOAT, unit = \"ms\" :: STRING) :: STRING",
          "A time since 1970 in ISO 8601.", ToIso),
-    Apoc("apoc.temporal.format(temporal :: DATE | LOCAL TIME | ZONED TIME | LOCAL DATETIME | ZONED "
-         "DATETIME, format = \"yyyy-MM-dd\" :: STRING) :: STRING",
-         "Formats a date or a time.", FormatValue),
+    Apoc("apoc.temporal.format(temporal :: ANY, format = \"yyyy-MM-dd\" :: STRING) :: STRING",
+         "Formats a date, a time or a duration, with the letters of Java's DateTimeFormatter.",
+         FormatValue),
+    Apoc("apoc.temporal.formatDuration(input :: DURATION, format :: STRING) :: STRING",
+         "Formats a duration.", FormatDurationValue),
     Apoc("apoc.temporal.toZonedTemporal(time :: STRING, format = \"yyyy-MM-dd HH:mm:ss\" :: "
          "STRING, timezone = \"UTC\" :: STRING) :: ZONED DATETIME",
-         "Reads a formatted date.", ToZoned),
+         "Reads a date as apoc.date.parse() does, and returns it in the time zone.", ToZoned),
 };
 
 }  // namespace
