@@ -8,6 +8,7 @@
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/json.h"
+#include "core/cypher/library/json_path.h"
 #include "core/cypher/library/values.h"
 
 namespace graphdb::cypher {
@@ -19,40 +20,50 @@ Result AsJson(EvalContext& context, const Datum* args, size_t) {
   return Datum::String(std::move(text));
 }
 
-Result Parsed(EvalContext& context, absl::string_view call, const Datum& json, const Datum& path) {
+Result AsSortedJson(EvalContext& context, const Datum* args, size_t) {
+  Datum value = args[0];
+  if (value.is_node() || value.is_relationship()) {
+    GRAPHDB_ASSIGN_OR_RETURN(value, AllProperties(context, value));
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(std::string text, ToJson(context, value, args[1].boolean()));
+  return Datum::String(std::move(text));
+}
+
+// `selection` is the path and its options. As in APOC, text after the first value is ignored.
+Result Parsed(EvalContext& context, absl::string_view call, const Datum& json,
+              const Datum* selection) {
   absl::string_view text = json.string();
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, text.size() / 2));
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum value, TakeJson(context, call, text, /*whole=*/true));
-  return SelectJson(call, value, path.string());
+  if (text.empty()) return Datum();
+  GRAPHDB_RETURN_IF_ERROR(CountCopy(context, json));
+  return TakeJson(context, call, text, selection[0].string(), selection[1]);
 }
 
 template <Datum::Kind kKind>
 Result FromJson(EvalContext& context, const Datum* args, size_t) {
   const absl::string_view call =
       kKind == Datum::Kind::kMap ? "apoc.convert.fromJsonMap" : "apoc.convert.fromJsonList";
-  GRAPHDB_ASSIGN_OR_RETURN(Datum value, Parsed(context, call, args[0], args[1]));
+  GRAPHDB_ASSIGN_OR_RETURN(Datum value, Parsed(context, call, args[0], args + 1));
   if (value.is_null() || value.kind() == kKind) return value;
   return InvalidArgument(
       call, absl::StrCat("the JSON is ", WithArticle(value.kind()), ", not ", WithArticle(kKind)));
 }
 
-Result JsonPath(EvalContext& context, const Datum* args, size_t) {
-  return Parsed(context, "apoc.json.path", args[0], args[1]);
+Result AtJsonPath(EvalContext& context, const Datum* args, size_t) {
+  return Parsed(context, "apoc.json.path", args[0], args + 1);
 }
 
 Result JsonProperty(EvalContext& context, const Datum* args, size_t) {
   GRAPHDB_ASSIGN_OR_RETURN(Datum stored, PropertyOf(args[0], args[1].string(), context));
-  return stored.is_string() ? Parsed(context, "apoc.convert.getJsonProperty", stored, args[2])
+  return stored.is_string() ? Parsed(context, "apoc.convert.getJsonProperty", stored, args + 2)
                             : stored;
 }
 
 Result ToList(EvalContext&, const Datum* args, size_t) {
-  return args[0].is_null() ? Datum() : Datum::List(ItemsOf(args[0]));
+  return args[0].is_null() ? Datum() : Datum::List(ConvertedToList(args[0]));
 }
 
 Result ToMap(EvalContext& context, const Datum* args, size_t) {
-  const bool has_properties = args[0].is_map() || args[0].is_node() || args[0].is_relationship();
-  return has_properties ? AllProperties(context, args[0]) : Datum();
+  return HasProperties(args[0]) ? AllProperties(context, args[0]) : Datum();
 }
 
 template <Datum::Kind kKind>
@@ -61,21 +72,27 @@ Result Only(EvalContext&, const Datum* args, size_t) {
 }
 
 constexpr FunctionSpec kApocConvertFunctions[] = {
-    Apoc("apoc.convert.fromJsonList(list :: STRING, path = \"\" :: STRING) :: LIST<ANY>",
+    Apoc("apoc.convert.fromJsonList(list :: STRING, path = \"\" :: STRING, pathOptions = null :: "
+         "LIST<STRING>) :: LIST<ANY>",
          "The list that a JSON text has, or has at a path such as $.a[0].b.",
          FromJson<Datum::Kind::kList>),
-    Apoc("apoc.convert.fromJsonMap(map :: STRING, path = \"\" :: STRING) :: MAP",
+    Apoc("apoc.convert.fromJsonMap(map :: STRING, path = \"\" :: STRING, pathOptions = null :: "
+         "LIST<STRING>) :: MAP",
          "The map that a JSON text has, or has at a path such as $.a[0].b.",
          FromJson<Datum::Kind::kMap>),
-    Apoc("apoc.convert.getJsonProperty(node :: NODE, key :: STRING, path = \"\" :: STRING) :: ANY",
+    Apoc("apoc.convert.getJsonProperty(node :: NODE, key :: STRING, path = \"\" :: STRING, "
+         "pathOptions = null :: LIST<STRING>) :: ANY",
          "The value of a property that holds JSON.", JsonProperty),
-    Apoc("apoc.convert.getJsonPropertyMap(node :: NODE, key :: STRING, path = \"\" :: STRING) :: "
+    Apoc("apoc.convert.getJsonPropertyMap(node :: NODE, key :: STRING, path = \"\" :: STRING, "
+         "pathOptions = null :: LIST<STRING>) :: "
          "ANY",
          "The same as apoc.convert.getJsonProperty().", JsonProperty),
     Apoc("apoc.convert.toJson(value :: ANY) :: STRING", "A value as JSON, with sorted keys.",
          AsJson),
     Apoc("apoc.convert.toList(value :: ANY) :: LIST<ANY>",
-         "A list as it is, and any other value as a list of one item.", ToList),
+         "A list as it is, a path as its nodes and relationships, and any other value as a list of "
+         "one item.",
+         ToList),
     Apoc("apoc.convert.toMap(map :: ANY) :: MAP",
          "A map, the properties of a node or relationship, or else null.", ToMap),
     Apoc("apoc.convert.toNode(node :: ANY) :: NODE", "The value if it is a node, or else null.",
@@ -84,9 +101,12 @@ constexpr FunctionSpec kApocConvertFunctions[] = {
          "The value if it is a relationship, or else null.", Only<Datum::Kind::kRelationship>,
          kShares),
     Apoc("apoc.convert.toSortedJsonMap(value :: ANY, ignoreCase = true :: BOOLEAN) :: STRING",
-         "The same as apoc.convert.toJson(). Keys are sorted by their code points.", AsJson),
-    Apoc("apoc.json.path(json :: STRING, path = \"$\" :: STRING) :: ANY",
-         "The value that a JSON text has at a path such as $.a[*].b.", JsonPath),
+         "A map or the properties of a node as JSON. The outer keys are sorted with or without "
+         "regard to case.",
+         AsSortedJson),
+    Apoc("apoc.json.path(json :: STRING, path = \"$\" :: STRING, pathOptions = null :: "
+         "LIST<STRING>) :: ANY",
+         "The value that a JSON text has at a path such as $.a[*].b.", AtJsonPath),
 };
 
 }  // namespace
