@@ -43,6 +43,8 @@ struct EvalContext {
   NodeRef (*unfetched)(void* owner, ElementId id) = nullptr;
   // Is told that the values under construction take `bytes`. An error ends the evaluation.
   absl::Status (*hold)(void* owner, size_t bytes) = nullptr;
+  // Is told that a function does not have an option that it was given.
+  void (*ignore_option)(void* owner, absl::string_view call, absl::string_view option) = nullptr;
   void* owner = nullptr;
   // The bytes of the new values of one row that no operator has charged yet, and how many of them
   // `hold` has allowed.

@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/library/import_location.h"
-#include "core/cypher/library/json.h"
+#include "core/cypher/library/json_path.h"
 #include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
@@ -47,10 +47,9 @@ Task<absl::Status> LoadJson(ProcedureCall& call) {
   GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(text->size()));
   for (absl::string_view rest = absl::StripAsciiWhitespace(*text); !rest.empty();
        rest = absl::StripAsciiWhitespace(rest)) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum whole,
-                                TakeJson(call.eval(), call.name(), rest, /*whole=*/false));
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum value,
-                                SelectJson(call.name(), whole, call[1].string()));
+                                TakeJson(call.eval(), call.name(), rest, call[1].string(),
+                                         Config(call.name(), call[2]).Get("pathOptions")));
     GRAPHDB_CO_RETURN_IF_ERROR(YieldMaps(call, value, kAsArray));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await call.Work(1));
   }

@@ -45,7 +45,7 @@ constexpr BuiltinProcedure kApocStatementsProcedures[] = {
      "UNWIND apoc.coll.partition($0, $1) AS value RETURN value", kRepeatable},
     {"apoc.coll.zipToRows(list1 :: LIST<ANY>, list2 :: LIST<ANY>) :: (value :: LIST<ANY>)",
      ProcedureMode::kRead, "Yields the pairs of apoc.coll.zip.",
-     "UNWIND apoc.coll.zip($0, $1) AS value RETURN value", kRepeatable},
+     "UNWIND range(0, size($0) - 1) AS i RETURN [$0[i], $1[i]] AS value", kRepeatable},
     {"apoc.convert.setJsonProperty(node :: NODE, key :: STRING, value :: ANY)",
      ProcedureMode::kWrite, "Sets a property to the JSON text of a value.",
      "WITH $0 AS n SET n[$1] = apoc.convert.toJson($2)"},

@@ -58,7 +58,7 @@ Task<absl::Status> Sleep(ProcedureCall& call) {
 template <char* (*kHexDigest)(const uint8_t*, size_t, char*)>
 Result Digest(EvalContext&, const Datum* args, size_t) {
   std::string text;
-  for (const Datum& item : args[0].list()) text += item.is_null() ? "" : PlainText(item);
+  for (const Datum& item : args[0].list()) text += JavaText(item, /*null_text=*/"");
   std::array<char, SHA512_DIGEST_STRING_LENGTH> digest = {};
   return Text(
       kHexDigest(reinterpret_cast<const uint8_t*>(text.data()), text.size(), digest.data()));

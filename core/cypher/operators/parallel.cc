@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cmath>
 #include <coroutine>
+#include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -91,6 +93,7 @@ class RangeTask : public ParallelTask {
   // The memory of the part passes to `whole`, which charges for it.
   Task<absl::Status> JoinInto(RowConsumer& whole) {
     statement_.AddProfile(context_);
+    for (const auto& [text, one] : notifications_) statement_.options().notify(one);
     reserved_.Clear();
     return whole.Join(*part_);
   }
@@ -122,6 +125,11 @@ class RangeTask : public ParallelTask {
       return context_.memory_used() > reserved_.bytes() + kStepBytesMax() || given.slice_is_over();
     };
     options.yield = [this] { return Suspend(); };
+    if (given.notify) {
+      options.notify = [this](const Notification& one) {
+        if (notifications_.size() < kNotificationsMax) notifications_[one.description] = one;
+      };
+    }
     return options;
   }
 
@@ -136,6 +144,9 @@ class RangeTask : public ParallelTask {
     co_return true;
   }
 
+  static constexpr size_t kNotificationsMax = 16;
+
+  std::map<std::string, Notification> notifications_;  // until the task is joined
   ExecutionContext& statement_;
   MemoryCharge reserved_;  // at the statement
   ExecutionContext context_;

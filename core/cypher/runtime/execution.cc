@@ -93,6 +93,12 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.hold = [](void* owner, size_t bytes) {
     return static_cast<ExecutionContext*>(owner)->HoldBuilding(bytes);
   };
+  eval_.ignore_option = [](void* owner, absl::string_view call, absl::string_view option) {
+    const ExecuteOptions& given = static_cast<ExecutionContext*>(owner)->options();
+    if (!given.notify) return;
+    given.notify({"FunctionOptionIgnored", "A function has ignored an option",
+                  absl::StrCat(call, "() ignores the option '", option, "'")});
+  };
 }
 
 ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOptions options)
