@@ -99,6 +99,15 @@ absl::StatusOr<Datum> AllKeys(EvalContext& context, const Datum& value) {
   return list;
 }
 
+Datum EndOf(EvalContext& context, const RelationshipRecord& record, bool start) {
+  if (record.virtual_ends != nullptr) {
+    const NodeRef& end = start ? record.virtual_ends->first : record.virtual_ends->second;
+    if (end->is_virtual) return Datum::Node(end);
+  }
+  const ElementId id = start ? record.relationship.start : record.relationship.end;
+  return Datum::Node(context.unfetched(context.owner, id));
+}
+
 absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value) {
   std::vector<std::string> names;
   GRAPHDB_RETURN_IF_ERROR(AppendNames(value, names));

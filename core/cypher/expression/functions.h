@@ -54,6 +54,8 @@ struct EvalContext {
   // Is told that `list_indexes` and `remembered` grow or shrink, and may refuse the former. The
   // owner may drop both whenever memory is reserved.
   bool (*resize_caches)(void* owner, int64_t bytes) = nullptr;
+  // Is told that a function does not have an option that it was given.
+  void (*ignore_option)(void* owner, absl::string_view call, absl::string_view option) = nullptr;
   void* owner = nullptr;
   // The bytes of the new values of one row that no operator has charged yet, and how many of them
   // `hold` has allowed.
@@ -102,6 +104,8 @@ absl::StatusOr<Datum> CopyOf(EvalContext& context, const graph::Value& property)
 
 // labels(value).
 absl::StatusOr<Datum> LabelsOf(EvalContext& context, const Datum& value);
+// The start or end node of a relationship. It may be virtual, or not fetched yet.
+Datum EndOf(EvalContext& context, const RelationshipRecord& record, bool start);
 // The labels or types that a string names, or a list of strings and of such lists.
 absl::StatusOr<std::vector<std::string>> DynamicNames(const Datum& value);
 // keys(value).

@@ -23,7 +23,7 @@ constexpr absl::string_view kTreeOptionNames = "nodes rels sortPaths";
 constexpr ObeyedOptions kObeyedOptions[] = {
     {"apoc.convert.toTree", kTreeOptionNames},
     {"apoc.import.json", "cleanup importIdName compression=NONE"},
-    {"apoc.load.json", "failOnError compression=NONE"},
+    {"apoc.load.json", "failOnError pathOptions compression=NONE"},
     {"apoc.meta.", "includeLabels excludeLabels includeRels excludeRels labels rels excludes"},
     {"apoc.meta.data", "sample maxRels=-1"},
     {"apoc.meta.graph", "sample=-1 maxRels=-1"},

@@ -100,6 +100,12 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.interrupt = [](void* owner) { return static_cast<ExecutionContext*>(owner)->Interrupt(); };
   eval_.interrupt_at = options_.limits.interrupt_work;
   eval_.writes = writes;
+  eval_.ignore_option = [](void* owner, absl::string_view call, absl::string_view option) {
+    const ExecuteOptions& given = static_cast<ExecutionContext*>(owner)->options();
+    if (!given.notify) return;
+    given.notify({"FunctionOptionIgnored", "A function has ignored an option",
+                  absl::StrCat(call, "() ignores the option '", option, "'")});
+  };
 }
 
 ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOptions options)
