@@ -1,5 +1,5 @@
-// SHORTEST and ANY of a pattern that no search from both ends can answer. It enumerates all matches
-// of one input row, and keeps the best for each pair of ends.
+// SHORTEST and ANY in a plain plan, and of a pattern that a PathSearchNode cannot match. It
+// enumerates all matches of one input row, and keeps the best for each pair of ends.
 #include <map>
 #include <memory>
 #include <utility>

@@ -1,4 +1,5 @@
-// shortestPath and allShortestPaths: a breadth-first search from both ends.
+// shortestPath and allShortestPaths: a breadth-first search from both ends. Conditions that this
+// search cannot test need a PathSearchNode.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -93,12 +94,11 @@ class Side {
 class TwoSidedSearch {
  public:
   TwoSidedSearch(ExecutionContext& context, const ShortestPathNode& plan, TwoWays& ways,
-                 const TrailStart& start, bool all, RelationshipId avoided = {})
+                 const TrailStart& start)
       : context_(context),
         plan_(plan),
         start_(start),
-        all_(all),
-        avoided_(avoided),
+        all_(plan.all),
         left_(ways.forward, start.from),
         right_(ways.backward, start.to),
         charge_(context) {}
@@ -158,7 +158,6 @@ class TwoSidedSearch {
       arcs.clear();
       while (const Edge* edge = walk.Next()) {
         if (!side.Wants(edge->other, all_) || !Admits(plan_, start_, *edge)) continue;
-        if (edge->id == avoided_) continue;
         arcs.push_back({nodes[walk.index()], *edge});
       }
       if (!plan_.tests.empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await DropFailing(arcs));
@@ -211,7 +210,6 @@ class TwoSidedSearch {
   const ShortestPathNode& plan_;
   const TrailStart& start_;
   const bool all_;
-  const RelationshipId avoided_;
   Side left_;
   Side right_;
   MemoryCharge charge_;
@@ -233,7 +231,6 @@ class ShortestPath : public Operator {
     while (out->empty()) {
       if (search_.has_value()) {
         EmitShortest(out);
-        if (filters() && !out->empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Filter(out));
       } else if (trails_.has_value()) {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await EmitTrails(out));
       } else if (next_start_ < starts_.size()) {
@@ -254,47 +251,17 @@ class ShortestPath : public Operator {
   bool filters() const { return plan_.children.size() > 1; }
 
   Task<absl::Status> Begin() {
-    const bool cycle = start_[0].from == start_[0].to && plan_.min > 0;
-    if (cycle && !plan_.finds_cycles) co_return absl::OkStatus();
+    if (start_[0].from == start_[0].to && plan_.min > 0) co_return absl::OkStatus();
     length_ = plan_.min;
-    wanted_ = plan_.count;
-    if (cycle && !plan_.exhaustive) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t least, co_await LeastCycleLength());
-      if (least == UINT64_MAX) co_return absl::OkStatus();
-      length_ = std::max(length_, least);
-    } else if (!plan_.exhaustive) {
-      search_.emplace(context_, plan_, ways_, start_[0], plan_.all && plan_.search_answers);
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found, co_await search_->Run());
-      length_ = std::max(length_, search_->length());
-      if (!found || !plan_.search_answers) search_.reset();
-      if (!found || plan_.search_answers) co_return absl::OkStatus();
+    if (plan_.exhaustive) {
+      BeginTrails();
+      co_return absl::OkStatus();
     }
-    BeginTrails();
+    search_.emplace(context_, plan_, ways_, start_[0]);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found, co_await search_->Run());
+    length_ = search_->length();
+    if (!found) search_.reset();
     co_return absl::OkStatus();
-  }
-
-  // No cycle through the start is shorter. UINT64_MAX if there is none.
-  txn::AsyncOr<uint64_t> LeastCycleLength() {
-    std::vector<Edge> firsts;
-    MemoryCharge charge(context_);
-    EdgeWalk walk(ways_.forward, std::vector<ElementId>(1, start_[0].from));
-    for (bool more = true; more;) {
-      while (const Edge* edge = walk.Next()) {
-        if (Admits(plan_, start_[0], *edge)) firsts.push_back(*edge);
-      }
-      GRAPHDB_CO_RETURN_IF_ERROR(charge.Reach(firsts.size() * kArcBytes));
-      GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await walk.Fill());
-    }
-    uint64_t least = UINT64_MAX;
-    TrailStart rest = start_[0];
-    for (const Edge& first : firsts) {
-      rest.from = first.other;
-      TwoSidedSearch search(context_, plan_, ways_, rest, false, first.id);
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found, co_await search.Run());
-      if (found) least = std::min(least, 1 + search.length());
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1));
-    }
-    co_return least;
   }
 
   void BeginTrails() {
@@ -311,12 +278,11 @@ class ShortestPath : public Operator {
     }
   }
 
-  // The next trails of length_ that pass the filter. The next length follows if more are wanted.
+  // The next trails of length_ that pass the filter. The next length follows if none does.
   Task<absl::Status> EmitTrails(Batch* out) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await trails_->Advance());
     if (!more) {
-      if (plan_.all && found_) --wanted_;
-      const bool longer = wanted_ > 0 && trails_->was_cut();
+      const bool longer = !found_ && trails_->was_cut();
       trails_.reset();
       ++length_;
       if (longer) BeginTrails();
@@ -327,12 +293,11 @@ class ShortestPath : public Operator {
     }
     if (filters() && !out->empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Filter(out));
     found_ = found_ || !out->empty();
-    if (plan_.all) co_return absl::OkStatus();
-    std::vector<bool> first(std::min<uint64_t>(wanted_, out->rows()), true);
-    wanted_ -= first.size();
-    first.resize(out->rows());
+    if (plan_.all || !found_) co_return absl::OkStatus();
+    std::vector<bool> first(out->rows());
+    first[0] = true;
     out->Keep(first);
-    if (wanted_ == 0) trails_.reset();
+    trails_.reset();
     co_return absl::OkStatus();
   }
 
@@ -378,8 +343,7 @@ class ShortestPath : public Operator {
   std::optional<TwoSidedSearch> search_;
   std::optional<TrailSearch> trails_;
   uint64_t length_ = 0;
-  uint64_t wanted_ = 0;  // further paths, or lengths
-  bool found_ = false;   // at length_
+  bool found_ = false;  // at length_
 };
 
 }  // namespace

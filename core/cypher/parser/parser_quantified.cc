@@ -21,6 +21,13 @@ bool IsBare(const NodePattern& node) {
          node.properties == nullptr && node.where == nullptr;
 }
 
+bool NestsPattern(const Expr* expr) {
+  return expr != nullptr &&
+         (expr->pattern != nullptr || expr->subquery != nullptr ||
+          std::any_of(expr->args.begin(), expr->args.end(),
+                      [](const ExprPtr& arg) { return NestsPattern(arg.get()); }));
+}
+
 absl::Status Invalid(uint32_t offset, std::string why) {
   return SyntaxError("InvalidRelationshipPattern", offset, std::move(why));
 }
@@ -147,7 +154,8 @@ absl::Status Parser::ParseSelector(PathPattern& path) {
 }
 
 // A repeated relationship between bare nodes is one of variable length. Its conditions would be
-// tested only on whole trails, so one that has any is left alone, except in a shortest path.
+// tested only on whole trails, so one that has any is left alone. A selector's search tests them
+// for each relationship, unless they contain a pattern.
 absl::Status Parser::SimplifyQuantified(PathPattern& path) {
   const bool may_search = path.selector.has_value() && path.relationships.size() == 1;
   for (RelationshipPattern& hop : path.relationships) {
@@ -155,17 +163,16 @@ absl::Status Parser::SimplifyQuantified(PathPattern& path) {
     PathPattern& inner = hop.repeated->path;
     if (inner.nodes.size() > 2 || !IsBare(inner.nodes[0]) || !IsBare(inner.nodes[1])) continue;
     RelationshipPattern& one = inner.relationships[0];
-    if (!may_search && (one.where != nullptr || inner.where != nullptr)) continue;
+    const bool has_condition = one.where != nullptr || inner.where != nullptr;
+    const bool plans = NestsPattern(one.where.get()) || NestsPattern(inner.where.get()) ||
+                       NestsPattern(one.properties.get());
+    if (may_search ? plans : has_condition) continue;
     GRAPHDB_RETURN_IF_ERROR(AddCondition(std::move(inner.where), one.where));
     RelationshipPattern plain = std::move(one);
     plain.variable_length = true;
     plain.min = hop.min;
     plain.max = hop.max;
     hop = std::move(plain);
-  }
-  if (may_search && path.relationships[0].variable_length &&
-      path.relationships[0].repeated == nullptr) {
-    path.shortest = path.selector->groups ? Shortest::kAll : Shortest::kOne;
   }
   return absl::OkStatus();
 }

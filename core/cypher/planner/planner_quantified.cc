@@ -13,8 +13,8 @@ PlanPtr Planner::PlanPaths(PlanPtr plan, const MatchClause& match) {
   if (!paths[0]->selector.has_value())
     return PlanPattern(std::move(plan), {{paths, match.where.get()}});
   counted_except_.reset();
-  plan = paths[0]->shortest != Shortest::kNo ? PlanPattern(std::move(plan), {{paths, nullptr}})
-                                             : PlanSelection(std::move(plan), *paths[0]);
+  plan = SearchesFor(*paths[0]) ? PlanPattern(std::move(plan), {{paths, nullptr}})
+                                : PlanSelection(std::move(plan), *paths[0]);
   return PlanWhere(std::move(plan), match.where.get());
 }
 
