@@ -11,10 +11,18 @@ namespace graphdb::cypher::library {
 
 RelationshipFilter::RelationshipFilter(absl::string_view text) {
   for (const absl::string_view part : absl::StrSplit(text, '|', absl::SkipWhitespace())) {
-    const std::string type(absl::StripAsciiWhitespace(
-        absl::StrReplaceAll(part, {{"<", ""}, {">", ""}, {":", ""}, {"`", ""}})));
-    const bool out = absl::StrContains(part, '>');
-    const bool in = absl::StrContains(part, '<');
+    // Between backticks, a type may have the characters of the notation.
+    const size_t open = part.find('`');
+    const size_t close = part.rfind('`');
+    const bool quoted = open != close;
+    const std::string signs =
+        quoted ? absl::StrCat(part.substr(0, open), part.substr(close + 1)) : std::string(part);
+    const std::string bare =
+        absl::StrReplaceAll(part, {{"<", ""}, {">", ""}, {":", ""}, {"`", ""}});
+    const std::string type(quoted ? part.substr(open + 1, close - open - 1)
+                                  : absl::StripAsciiWhitespace(bare));
+    const bool out = absl::StrContains(signs, '>');
+    const bool in = absl::StrContains(signs, '<');
     if (out || !in) outgoing_.insert(type);
     if (in || !out) incoming_.insert(type);
   }
