@@ -268,6 +268,10 @@ class Runner {
 
 NaiveAnswer Run(const NaiveQuery& query, NaiveGraph* graph) {
   NaiveAnswer answer;
+  if (query.paths) {
+    answer.rows = RowsOf(*query.paths, *graph);
+    return answer;
+  }
   Runner runner(graph, &answer);
   std::vector<NaiveRow> rows = runner.Rows(query, {});
   if (runner.failed()) answer.fate = NaiveAnswer::Fate::kMaybe;

@@ -21,6 +21,7 @@
 
 #include "sim/model/naive_expression.h"
 #include "sim/model/naive_graph.h"
+#include "sim/model/naive_paths.h"
 
 namespace graphdb::sim {
 
@@ -87,6 +88,7 @@ struct NaiveClause;
 struct NaiveQuery {
   std::vector<std::vector<NaiveClause>> parts;  // of a UNION
   bool union_all = false;
+  std::optional<NaivePaths> paths = {};  // of a whole statement, in place of parts
 };
 
 struct NaiveClause {

@@ -164,6 +164,7 @@ void LearnIds(const v1::QueryRows& rows, std::map<int64_t, uint64_t>* ids) {
 
 bool SameAnswer(const Statement& statement, const Answer& a, const Answer& b) {
   if (a.counters != b.counters) return false;
+  if (statement.query.paths) return IsChoiceOf(a.rows, b.rows);
   return std::equal(a.rows.begin(), a.rows.end(), b.rows.begin(), b.rows.end(),
                     [&](const std::vector<NaiveValue>& x, const std::vector<NaiveValue>& y) {
                       return std::equal(x.begin(), x.end(), y.begin(), y.end(),

@@ -90,6 +90,7 @@ Answer Comparable(const Statement& statement, NaiveAnswer answer);
 Answer ReadAnswer(const Statement& statement, const v1::QueryRows& rows);
 // The ids of the nodes in an answer that have a label, by k.
 void LearnIds(const v1::QueryRows& rows, std::map<int64_t, uint64_t>* ids);
+// `a` is the answer of the model.
 bool SameAnswer(const Statement& statement, const Answer& a, const Answer& b);
 
 std::string ToText(const Answer& answer);

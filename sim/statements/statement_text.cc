@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "sim/model/naive_constants.h"
+#include "sim/statements/path_statement.h"
 #include "sim/statements/spelling.h"
 #include "sim/statements/statement.h"
 
@@ -70,6 +71,7 @@ class Writer {
 
   // Each part of a UNION begins with `prologue`.
   void AddQuery(const NaiveQuery& query, absl::string_view prologue) {
+    if (query.paths) Add(ToCypher(*query.paths));
     for (size_t i = 0; i < query.parts.size(); ++i) {
       if (i > 0) AddWord(query.union_all ? " UNION ALL " : " UNION ");
       Add(prologue);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
+#include "sim/statements/path_statement.h"
 #include "sim/statements/statement_draw.h"
 #include "sim/workload/index_values.h"
 #include "sim/workload/judge_answer.h"
@@ -121,6 +122,12 @@ PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
   Region& region = RegionOf(context.client);
   region.place.settled = Settled(region);
   DrawNext(&region, /*only_reads=*/false, rng);
+  // Some reads give way to a path search, which has a random stream of its own.
+  const Statement& drawn = region.asked;
+  if (!hubs_ && !drawn.writes && !drawn.command && !drawn.plain_plan && drawn.refused.empty()) {
+    Random paths(StreamSeed(Random(rng).Next(), "paths", 0));
+    if (paths.Chance(1, 6)) region.asked = DrawPathStatement(region.place, paths);
+  }
   ++region.operations;
   region.place.next_k += region.asked.nodes;
   region.place.next_e += region.asked.edges;

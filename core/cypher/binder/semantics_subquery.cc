@@ -109,8 +109,16 @@ Analyzer::TypeOr Analyzer::CheckSubquery(Expr& expr) {
   }
   const int clause = clause_number_;
   ++subqueries_;
-  GRAPHDB_RETURN_IF_ERROR(AnalyzeInner(*expr.subquery, /*pins=*/true,
-                                       [](const SingleQuery&, const Scope& all) { return all; }));
+  std::set<std::string> used;
+  std::set<std::string>* const outer_used = std::exchange(used_names_, &used);
+  const absl::Status analyzed = AnalyzeInner(
+      *expr.subquery, /*pins=*/true, [](const SingleQuery&, const Scope& all) { return all; });
+  used_names_ = outer_used;
+  GRAPHDB_RETURN_IF_ERROR(analyzed);
+  if (outer_used != nullptr) outer_used->insert(used.begin(), used.end());
+  for (const std::string& name : used) {
+    if (const Symbol* const symbol = Find(name)) expr.subquery->reads.push_back(symbol->slot);
+  }
   --subqueries_;
   clause_number_ = clause;
   carrying_ = carrying;

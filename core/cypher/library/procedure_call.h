@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,13 @@ class ProcedureCall {
     DatumList first_row;
   };
   using TakeRows = std::function<Task<absl::Status>(Table)>;
+  // The rest of a call that yields its rows as the statement asks for them.
+  class Stream {
+   public:
+    virtual ~Stream() = default;
+    // Yields the next few rows, or none. False if there are no more after these.
+    virtual txn::AsyncOr<bool> Advance() = 0;
+  };
 
   virtual ~ProcedureCall() = default;
 
@@ -46,6 +54,8 @@ class ProcedureCall {
 
   // One value for each column of the signature.
   virtual absl::Status Yield(DatumList row) = 0;
+  // For a procedure that only reads: the call goes on with `rest` after its body has returned.
+  virtual void Continue(std::unique_ptr<Stream> rest) = 0;
   // Counts memory that the body holds until it ends. The tables below have been counted.
   virtual absl::Status Hold(size_t bytes) = 0;
   // As ExecutionContext::Work.

@@ -81,7 +81,9 @@ absl::Status BuiltinCall::Bind() {
 }
 
 txn::AsyncOr<std::vector<DatumList>> BuiltinCall::Call(DatumList arguments) {
+  stream_.reset();
   charge_.Clear();
+  results_charge_.Clear();
   results_.clear();
   const bool on_system = procedure_.mode == ProcedureMode::kDbms || procedure_.Has(kOnSystem);
   if (options().on_system_database && !on_system) co_return results_;
@@ -90,6 +92,15 @@ txn::AsyncOr<std::vector<DatumList>> BuiltinCall::Call(DatumList arguments) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, 1, [this](size_t) { return Bind(); }));
   Task<absl::Status> body = procedure_.body != nullptr ? procedure_.body(*this) : RunQuery();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await std::move(body));
+  co_return co_await More();
+}
+
+txn::AsyncOr<std::vector<DatumList>> BuiltinCall::More() {
+  if (results_.empty()) results_charge_.Clear();
+  while (has_more() && results_.empty()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await stream_->Advance());
+    if (!more) stream_.reset();
+  }
   co_return std::exchange(results_, {});
 }
 
@@ -100,7 +111,7 @@ Task<absl::Status> BuiltinCall::RunQuery() {
 }
 
 absl::Status BuiltinCall::Yield(DatumList row) {
-  GRAPHDB_RETURN_IF_ERROR(charge_.Add(BytesOf(row)));
+  GRAPHDB_RETURN_IF_ERROR(results_charge_.Add(BytesOf(row)));
   results_.push_back(std::move(row));
   return absl::OkStatus();
 }

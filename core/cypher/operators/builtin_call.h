@@ -18,8 +18,11 @@ class BuiltinCall final : public ProcedureCall {
  public:
   BuiltinCall(ExecutionContext& context, const BuiltinProcedure& procedure);
 
-  // Returns the rows of one call. Their memory is counted until the next.
+  // Returns the first rows of one call, which are none only if it has no more. Their memory is
+  // counted until the next rows are asked for.
   txn::AsyncOr<std::vector<DatumList>> Call(DatumList arguments);
+  bool has_more() const { return stream_ != nullptr; }
+  txn::AsyncOr<std::vector<DatumList>> More();
 
   absl::string_view name() const override { return procedure_.signature.name; }
   const Datum& operator[](size_t i) const override { return arguments_.at(i); }
@@ -31,6 +34,7 @@ class BuiltinCall final : public ProcedureCall {
     return Datum::Relationship(context_.Adopt(std::move(relationship)));
   }
   absl::Status Yield(DatumList row) override;
+  void Continue(std::unique_ptr<Stream> rest) override { stream_ = std::move(rest); }
   absl::Status Hold(size_t bytes) override { return charge_.Add(bytes); }
   Task<absl::Status> Work(size_t rows) override { return context_.Work(rows); }
   txn::AsyncOr<Table> Run(std::string text, DatumList values) override;
@@ -57,6 +61,8 @@ class BuiltinCall final : public ProcedureCall {
   MemoryCharge charge_;
   DatumList arguments_;
   std::vector<DatumList> results_;
+  MemoryCharge results_charge_{context_};
+  std::unique_ptr<Stream> stream_;
 };
 
 }  // namespace graphdb::cypher

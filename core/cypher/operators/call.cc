@@ -40,6 +40,16 @@ class Caller {
     co_return co_await context_.Work(1);
   }
 
+  bool has_more() const { return builtin_.has_value() && builtin_->has_more(); }
+  // Requires has_more(), and that the results have been taken.
+  Task<absl::Status> Resume() {
+    absl::StatusOr<std::vector<DatumList>> results = co_await builtin_->More();
+    if (!results.ok()) co_return WithOffset(results.status(), plan_.call->begin);
+    results_ = *std::move(results);
+    taken_ = 0;
+    co_return absl::OkStatus();
+  }
+
   bool has_results() const { return taken_ < results_.size(); }
   void TakeResults(Batch* out) {
     while (has_results() && out->rows() < context_.limits().batch_rows) {
@@ -117,6 +127,10 @@ class ReadingCall : public Operator {
         // The results of the last call are counted by the caller.
         if (row_ < rows_.rows())
           GRAPHDB_CO_RETURN_IF_ERROR(yielded_.Add(caller_.YieldedBytes(*out, first)));
+      } else if (caller_.has_more()) {
+        // A LIMIT may be content with the rows that are ready.
+        if (!out->empty()) break;
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await caller_.Resume());
       } else if (row_ < rows_.rows()) {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await caller_.Begin(rows_.row(row_++)));
       } else if (out->empty()) {

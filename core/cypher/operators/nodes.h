@@ -214,11 +214,8 @@ struct ShortestPathNode : VarExpandNode {
     const Expr* quantifier = nullptr;
     bool of_nodes = false;
   };
-  bool all = false;  // `count` is of lengths, and all paths of these are given
-  uint64_t count = 1;
-  bool finds_cycles = false;    // if both ends are the same node
-  bool search_answers = false;  // no path is needed but those that the search from both ends finds
-  bool exhaustive = false;      // tries the trails of each length in turn, without a search first
+  bool all = false;
+  bool exhaustive = false;  // in a plain plan: tries the trails of each length in turn
   int path_slot = kNoSlot;
   int argument = 0;
   std::vector<StepTest> tests;

@@ -237,7 +237,6 @@ void RepeatNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   // The rows of one repetition are the argument of the next, whose conditions read these again.
   inner.AddAll(hop->repeated->needs, Use::kFull);
   walk.WalkInner(*this, argument, inner, demand);
-  demand.counts = true;
 }
 
 void SelectPathsNode::DeclareReads(DemandWalk& walk, Demand& demand) {
@@ -245,7 +244,6 @@ void SelectPathsNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   inner.slots = demand.slots;
   ReadWhole(*path, inner);
   walk.WalkInner(*this, argument, inner, demand);
-  demand.counts = true;
 }
 
 void LoadCsvNode::DeclareReads(DemandWalk& walk, Demand& demand) {

@@ -436,6 +436,7 @@ struct Query {
   std::vector<std::string> columns;
   int number = 0;            // of a subquery
   std::vector<int> imports;  // the slots of the outer row that a subquery may read
+  std::vector<int> reads;    // of a subquery in an expression: those that it names
 };
 
 struct ParameterUse {

@@ -45,11 +45,9 @@ ExprPtr SlotExpr(int slot) {
   return expr;
 }
 
-}  // namespace
-
-absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& analysis,
-                                 const PrepareOptions& options) {
-  Planner planner(analysis, options);
+absl::StatusOr<PlanPtr> PlanOnce(const Statement& statement, const Analysis& analysis,
+                                 const PrepareOptions& options, PathUses& uses) {
+  Planner planner(analysis, options, uses);
   PlanPtr plan = planner.PlanQuery(statement.query, -1);
   if (!planner.status().ok()) return RenderError(planner.status(), statement.text);
   if (!options.optimize) return plan;
@@ -58,6 +56,17 @@ absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& ana
   NarrowHops(*plan, analysis.writes, statistics.of_image());
   if (statistics.of_image()) ChooseSplits(*plan, options.limits);
   return plan;
+}
+
+}  // namespace
+
+absl::StatusOr<PlanPtr> MakePlan(const Statement& statement, const Analysis& analysis,
+                                 const PrepareOptions& options) {
+  PathUses uses;
+  absl::StatusOr<PlanPtr> plan = PlanOnce(statement, analysis, options, uses);
+  if (!plan.ok() || !options.optimize || !uses.WantsSearch()) return plan;
+  uses.is_second_plan = true;
+  return PlanOnce(statement, analysis, options, uses);
 }
 
 PlanPtr Planner::PlanQuery(const Query& query, int argument) {

@@ -15,14 +15,15 @@
 #include "core/cypher/cost/pattern.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/parser/ast.h"
+#include "core/cypher/planner/path_chain.h"
 #include "core/cypher/planner/planner.h"
 
 namespace graphdb::cypher {
 
 class Planner {
  public:
-  Planner(const Analysis& analysis, const PrepareOptions& options)
-      : analysis_(analysis), options_(options), statistics_(options.catalog) {}
+  Planner(const Analysis& analysis, const PrepareOptions& options, PathUses& uses)
+      : analysis_(analysis), options_(options), statistics_(options.catalog), uses_(uses) {}
 
   // All parts of a query, each beginning with the rows of `argument`, or with a
   // single row where that is -1.
@@ -33,7 +34,9 @@ class Planner {
  private:
   static constexpr int kNoArgument = -1;
 
-  int Width() const { return analysis_.layout_widths[static_cast<size_t>(layout_)]; }
+  int Width() const {
+    return FirstSpareSlot() + (uses_.is_second_plan ? PathUses::kSpareSlots : 0);
+  }
   template <typename Node>
   std::unique_ptr<Node> Make(PlanPtr input);
 
@@ -71,6 +74,8 @@ class Planner {
   struct Match {
     Pattern pattern;
     std::vector<const PatternHop*> walked;
+    std::optional<PathChain> chain = {};
+    RelationshipPattern summary = {};  // the hop that stands for the chain
   };
   PlanPtr PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
@@ -89,6 +94,25 @@ class Planner {
   PlanPtr PlanPaths(PlanPtr plan, const MatchClause& match);
   PlanPtr PlanSelection(PlanPtr plan, const PathPattern& path);
   void PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node);
+  // Path searches (planner_search.cc).
+  class SearchDraft;
+  int FirstSpareSlot() const;
+  bool SearchesFor(const PathPattern& selected);
+  void ChooseChain(Match& match, const PathList& paths);
+  // Asks what is read of the rows of `last`, which ends the plan of these paths.
+  void NoteUse(PlanNode& last, const PathList& paths);
+  PlanPtr PlanChain(PlanPtr plan, Match& match, const Step& step);
+  PlanPtr PlanShortestSearch(PlanPtr plan, const PathPattern& path,
+                             std::vector<Conjunct*> conditions);
+  void PlanSearch(PathSearchNode& node, const PathChain& chain, std::vector<Conjunct>& conjuncts);
+  void PlanLegs(PathSearchNode& node, const SearchDraft& draft);
+  PlanPtr SearchArgument(const PathSearchNode& node);
+  PlanPtr TestAll(PlanPtr plan, const std::vector<const Expr*>& tests);
+  // Both return the number of the new child.
+  size_t AddSearchChild(PathSearchNode& node, const PathPattern* pattern,
+                        const std::vector<const Expr*>& tests);
+  size_t AddPathCheck(PathSearchNode& node, const PathChain& chain,
+                      const std::vector<const Expr*>& tests);
   // For an image (planner_image.cc).
   // Plans the first of `clauses`, which is a MATCH, together with as many further ones as it may.
   PlanPtr PlanMatches(PlanPtr plan, absl::Span<const Clause>* clauses);
@@ -104,6 +128,8 @@ class Planner {
   const Analysis& analysis_;
   const PrepareOptions& options_;
   const Statistics statistics_;
+  PathUses& uses_;
+  int search_nesting_ = 0;
   double rows_ = 1;  // estimated, of the plan so far
   int layout_ = 0;
   int arguments_ = 0;

@@ -59,21 +59,15 @@ std::optional<ShortestPathNode::StepTest> StepTestOf(const Expr& test, const Pat
   return ShortestPathNode::StepTest{&test, false};
 }
 
-// If the test compares the length of the path with something else: its operator, with the length
-// on the left, and that other operand.
-std::optional<std::pair<Op, const Expr*>> LengthTestOf(const Expr& test, const PathPattern& path) {
-  if (test.kind != ExprKind::kComparison || test.ops.size() != 1) return std::nullopt;
-  for (const size_t side : {size_t{0}, size_t{1}}) {
-    const Expr& other = *test.args[1 - side];
-    const bool length = IsCall(*test.args[side], "length", path.slot) ||
-                        IsCall(*test.args[side], "size", path.relationships[0].slot);
-    if (!length || ReadsPath(other, path)) continue;
-    const Op op = test.ops[0];
-    if (op == Op::kEqual) return std::pair(op, &other);
-    const bool less = op == Op::kLess || op == Op::kLessEqual;
-    if (op != Op::kNotEqual && less == (side == 0)) return std::pair(Op::kLess, &other);
-  }
-  return std::nullopt;
+// Whether the test is an upper bound on the length of the path.
+bool BoundsLength(const Expr& test, const PathPattern& path) {
+  if (test.kind != ExprKind::kComparison || test.ops.size() != 1) return false;
+  const Op op = test.ops[0];
+  if (op == Op::kEqual || op == Op::kNotEqual) return false;
+  const size_t side = op == Op::kLess || op == Op::kLessEqual ? 0 : 1;
+  return (IsCall(*test.args[side], "length", path.slot) ||
+          IsCall(*test.args[side], "size", path.relationships[0].slot)) &&
+         !ReadsPath(*test.args[1 - side], path);
 }
 
 }  // namespace
@@ -226,6 +220,9 @@ PlanPtr Planner::PlanStep(PlanPtr plan, Match& match, const Step& step) {
   if (step.kind == Step::Kind::kSeek) return PlanSeek(std::move(plan), match, step);
   const PatternHop& hop = match.pattern.hops[step.index];
   if (step.kind == Step::Kind::kEndpoints) return PlanEndpoints(std::move(plan), match, hop);
+  if (step.kind == Step::Kind::kHop && hop.relationship == &match.summary) {
+    return PlanChain(std::move(plan), match, step);
+  }
   if (step.kind == Step::Kind::kHop) return PlanHop(std::move(plan), match, step);
   RefuseCircle(*hop.relationship);
   return plan;
@@ -270,10 +267,7 @@ PlanPtr Planner::PlanShortest(PlanPtr plan, Match& match,
   node->properties = relationship.properties.get();
   node->into = true;
   node->all = path.shortest == Shortest::kAll;
-  node->count = path.selector.value_or(PathSelector()).count;
-  node->finds_cycles = path.selector.has_value();
   node->both_ends = options_.optimize;
-  node->exhaustive = !options_.optimize;
   std::set<int> needs;
   if (node->properties != nullptr && !(AppendNeeds(*node->properties, needs) && AreBound(needs))) {
     RefuseCircle(relationship);
@@ -287,11 +281,11 @@ PlanPtr Planner::PlanShortest(PlanPtr plan, Match& match,
     }
     on_path.push_back(&conjunct);
   }
-  node->search_answers = options_.optimize && SearchAnswers(*node, path, on_path) &&
-                         node->count == 1 && node->min <= 1;
-  if (!on_path.empty() && (!node->search_answers || node->finds_cycles)) {
-    node->children.push_back(Test(ArgumentPlan(&node->argument), on_path));
-  }
+  if (options_.optimize && SearchAnswers(*node, path, on_path)) return node;
+  uses_.selects = true;
+  if (uses_.is_second_plan) return PlanShortestSearch(std::move(node->children[0]), path, on_path);
+  node->exhaustive = true;
+  if (!on_path.empty()) node->children.push_back(Test(ArgumentPlan(&node->argument), on_path));
   return node;
 }
 
@@ -305,12 +299,7 @@ bool Planner::SearchAnswers(ShortestPathNode& node, const PathPattern& path,
       node.tests.push_back(*test);
       continue;
     }
-    const auto length = LengthTestOf(*condition->expr, path);
-    if (length.has_value() && length->first == Op::kLess) continue;
-    answers = false;
-    if (!length.has_value() || !length->second->literal.is_integer()) continue;
-    const int64_t equal = std::max<int64_t>(0, length->second->literal.integer());
-    node.max = std::min(node.max.value_or(UINT64_MAX), static_cast<uint64_t>(equal));
+    answers = answers && BoundsLength(*condition->expr, path);
   }
   return answers;
 }
@@ -321,6 +310,11 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   match.pattern.keys_first = keys_first;
   match.pattern.counted_except = std::exchange(counted_except_, std::nullopt);
   plan = TestReady(std::move(plan), match, false);
+  std::vector<const PathPattern*> paths;
+  for (const PatternPart& part : parts) {
+    paths.insert(paths.end(), part.paths.begin(), part.paths.end());
+  }
+  ChooseChain(match, paths);
   const std::vector<Step> steps =
       of_image ? ChooseImageOrder(match.pattern, bound_, rows_, statistics_, &order_budget_)
                : ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize);
@@ -329,10 +323,6 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
     rows_ = step.rows;
     plan = TestReady(std::move(plan), match, false);
     if (&step != &steps.back()) plan = PlanCombine(std::move(plan), step);
-  }
-  std::vector<const PathPattern*> paths;
-  for (const PatternPart& part : parts) {
-    paths.insert(paths.end(), part.paths.begin(), part.paths.end());
   }
   std::vector<const PathPattern*> shortest;
   for (const PathPattern* path : paths) {
@@ -346,7 +336,9 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
     plan = TestReady(std::move(plan), match, false);
     plan = PlanShortest(std::move(plan), match, absl::MakeConstSpan(shortest).subspan(i));
   }
-  return TestReady(std::move(plan), match, true);
+  plan = TestReady(std::move(plan), match, true);
+  NoteUse(*plan, paths);
+  return plan;
 }
 
 }  // namespace graphdb::cypher

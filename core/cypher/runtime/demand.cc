@@ -34,6 +34,7 @@ void DemandWalk::Walk(PlanNode& plan, Demand demand) {
   for (PlanNode* node = &plan;; node = node->children[0].get()) {
     visit_ = {.may_weigh = std::exchange(demand.weights, false) && !draws_};
     if (of_image_) NoteReadLater(*node, demand);
+    if (node->observed != nullptr) *node->observed = {demand.slots, Counts(demand)};
     node->DeclareReads(*this, demand);
     if (node->children.empty() || visit_.children_walked) break;
   }
@@ -59,6 +60,10 @@ void DemandWalk::ReadAll(const std::vector<const Expr*>& exprs, Demand& demand) 
 
 void DemandWalk::WalkInner(PlanNode& node, int argument, Demand inner, Demand& outer) {
   Walk(*node.children[1], std::move(inner));
+  TakeArgument(argument, outer);
+}
+
+void DemandWalk::TakeArgument(int argument, Demand& outer) {
   for (const auto& [slot, use] : std::exchange(arguments_[argument], {}).slots) {
     outer.Add(slot, use);
   }

@@ -65,6 +65,8 @@ class DemandWalk {
 
   // Walks the second child of `node`, and adds to `outer` what that reads of its argument.
   void WalkInner(PlanNode& node, int argument, Demand inner, Demand& outer);
+  // Adds to `outer` what the inner plans that have been walked read of `argument`.
+  void TakeArgument(int argument, Demand& outer);
   // Passes `demand` from the leaf of an inner plan to the WalkInner for `argument`.
   void ReadArgument(int argument, const Demand& demand);
   // Walks all children of `node` alike, in place of only the first.

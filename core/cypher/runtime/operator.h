@@ -86,6 +86,7 @@ class PlanNode {
   int number = -1;                                  // its line in Plan::Describe, if it has one
   bool hidden = false;                              // its only child is described in its place
   std::optional<std::vector<int>> read_later;       // the slots that it must give; unset: all
+  std::shared_ptr<Demand> observed;                 // if set, receives what is read of its rows
 
   KeptSlots kept() const { return read_later.has_value() ? &*read_later : nullptr; }
 
