@@ -58,6 +58,7 @@ Task<absl::Status> QueryText(ProcedureCall& call) {
       co_await IndexOfCall(call, graph::IndexKind::kFullText, kOfRelationships));
   graph::IndexDefinition of_query = index;
   of_query.analyzer = config.String("analyzer", index.analyzer);
+  of_query.analyzer_version = text::VersionWithAnalyzer(of_query.analyzer, index.analyzer_version);
   GRAPHDB_CO_RETURN_IF_ERROR(config.status());
   if (skip < 0 || limit < 0)
     co_return InvalidArgument(call.name(), "skip and limit cannot be negative");

@@ -19,6 +19,8 @@ namespace {
 using graph::IndexDefinition;
 using graph::IndexKind;
 
+constexpr char kAnalyzerVersionKey[] = "fulltext.analyzer_version";
+
 absl::Status BadOption(absl::string_view key, absl::string_view problem) {
   return RuntimeError("ArgumentError", "InvalidArgumentValue",
                       absl::StrCat("the index option '", key, "' ", problem));
@@ -30,6 +32,24 @@ absl::Status SetAnalyzer(absl::string_view key, const Datum& value, IndexDefinit
   }
   index.analyzer = value.string();
   return absl::OkStatus();
+}
+
+absl::Status SetAnalyzerVersion(absl::string_view key, const Datum& value, IndexDefinition& index) {
+  for (uint32_t version = 1; version <= text::kAnalyzerVersion; ++version) {
+    if (!value.is_number() || value.number() != version) continue;
+    index.analyzer_version = version;
+    return absl::OkStatus();
+  }
+  return BadOption(key, absl::StrCat("must be an integer from 1 to ", text::kAnalyzerVersion));
+}
+
+// An analyzer that version 1 lacks leaves no choice to the cluster.
+absl::Status SettleAnalyzerVersion(IndexDefinition& index) {
+  const uint32_t least = text::VersionWithAnalyzer(index.analyzer, /*version=*/1);
+  if (index.analyzer_version == 0 && least > 1) index.analyzer_version = text::kAnalyzerVersion;
+  if (index.analyzer_version == 0 || index.analyzer_version >= least) return absl::OkStatus();
+  return BadOption(kAnalyzerVersionKey, absl::StrCat("must be at least ", least,
+                                                     " for the analyzer '", index.analyzer, "'"));
 }
 
 // JavaScript sends whole numbers as floats.
@@ -70,6 +90,7 @@ struct Setting {
 
 constexpr Setting kSettings[] = {
     {IndexKind::kFullText, "fulltext.analyzer", SetAnalyzer},
+    {IndexKind::kFullText, kAnalyzerVersionKey, SetAnalyzerVersion},
     {IndexKind::kFullText, "fulltext.eventually_consistent", IgnoreFlag},
     {IndexKind::kVector, "vector.dimensions", SetDimensions},
     {IndexKind::kVector, "vector.similarity_function", SetSimilarity},
@@ -112,7 +133,10 @@ absl::Status CheckProvider(absl::string_view key, const Datum& value,
 }  // namespace
 
 absl::Status ApplyOptions(const Datum& options, IndexDefinition& index) {
-  if (index.kind == IndexKind::kFullText) index.analyzer = text::kDefaultAnalyzer;
+  if (index.kind == IndexKind::kFullText) {
+    index.analyzer = text::kDefaultAnalyzer;
+    index.analyzer_version = 0;
+  }
   if (options.is_null()) return absl::OkStatus();
   if (!options.is_map()) {
     return RuntimeError("TypeError", "InvalidArgumentType",
@@ -129,7 +153,7 @@ absl::Status ApplyOptions(const Datum& options, IndexDefinition& index) {
       GRAPHDB_RETURN_IF_ERROR(ApplySettings(value.map(), index));
     }
   }
-  return absl::OkStatus();
+  return index.kind == IndexKind::kFullText ? SettleAnalyzerVersion(index) : absl::OkStatus();
 }
 
 absl::string_view ProviderOf(const IndexDefinition& index) {
@@ -155,7 +179,10 @@ DatumMap SettingsOf(const IndexDefinition& index) {
 
 Datum OptionsOf(const IndexDefinition& index) {
   if (!index.has_index()) return Datum();
-  return Datum::Map({{"indexConfig", Datum::Map(SettingsOf(index))},
+  DatumMap settings = SettingsOf(index);
+  if (index.kind == IndexKind::kFullText)
+    settings[kAnalyzerVersionKey] = Datum::Integer(index.analyzer_version);
+  return Datum::Map({{"indexConfig", Datum::Map(std::move(settings))},
                      {"indexProvider", Datum::String(std::string(ProviderOf(index)))}});
 }
 

@@ -17,6 +17,7 @@ absl::Status ApplyOptions(const Datum& options, graph::IndexDefinition& index);
 absl::string_view ProviderOf(const graph::IndexDefinition& index);
 // Null for a constraint without an index.
 Datum OptionsOf(const graph::IndexDefinition& index);
+// Without the analyzer version, so that a statement made from them creates the newest.
 DatumMap SettingsOf(const graph::IndexDefinition& index);
 
 }  // namespace graphdb::cypher

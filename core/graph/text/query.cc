@@ -1,6 +1,7 @@
 #include "core/graph/text/query.h"
 
 #include <re2/re2.h>
+#include <unicode/utf16.h>
 
 #include <algorithm>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
 #include "core/graph/text/analyzer.h"
+#include "core/graph/text/characters.h"
 
 // NOLINTBEGIN(misc-no-recursion): the depth is limited by kQueryDepthMax.
 namespace graphdb::text {
@@ -35,8 +37,27 @@ absl::Status Limit(absl::string_view name, size_t limit) {
       absl::StrCat("limit fulltext.", name, " (", limit, ") is exceeded"));
 }
 
-size_t CharactersOf(absl::string_view text) {
-  return static_cast<size_t>(absl::c_count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
+// Removes an escape such as \u00e9 from the start of `text`.
+std::optional<UChar32> TakeCodeUnit(absl::string_view* text) {
+  constexpr size_t kEscapeBytes = 6;
+  if (text->size() < kEscapeBytes || !absl::StartsWith(*text, "\\u")) return std::nullopt;
+  const absl::string_view digits = text->substr(2, kEscapeBytes - 2);
+  UChar32 unit = 0;
+  if (!absl::c_all_of(digits, absl::ascii_isxdigit) || !absl::SimpleHexAtoi(digits, &unit))
+    return std::nullopt;
+  text->remove_prefix(kEscapeBytes);
+  return unit;
+}
+
+// The same, with two escapes for a pair of surrogates. Half a pair is U+FFFD.
+std::optional<UChar32> TakeEscapedCodePoint(absl::string_view* text) {
+  const std::optional<UChar32> first = TakeCodeUnit(text);
+  if (!first.has_value() || !U16_IS_SURROGATE(*first)) return first;
+  absl::string_view rest = *text;
+  const UChar32 second = TakeCodeUnit(&rest).value_or(0);
+  if (!U16_IS_LEAD(*first) || !U16_IS_TRAIL(second)) return 0xfffd;
+  *text = rest;
+  return U16_GET_SUPPLEMENTARY(*first, second);
 }
 
 // A word without its escapes, divided at its wildcards.
@@ -48,7 +69,10 @@ struct Word {
 class Parser {
  public:
   Parser(absl::string_view text, const graph::IndexDefinition& index)
-      : text_(text), rest_(text), index_(index), analyzer_(index.analyzer) {}
+      : text_(text),
+        rest_(text),
+        index_(index),
+        analyzer_(index.analyzer, index.analyzer_version) {}
 
   absl::StatusOr<Query> Parse() && {
     GRAPHDB_ASSIGN_OR_RETURN(std::optional<Clause> root, ParseGroup(AllFields(), 0));
@@ -93,6 +117,10 @@ class Parser {
     return absl::StartsWith(rest_, word) && EndsWord(rest_.substr(word.size()));
   }
   bool TakeKeyword(absl::string_view word) { return AtKeyword(word) && Take(word); }
+  bool AtConjunction() {
+    return AtKeyword("AND") || AtKeyword("OR") || AtKeyword("&&") || AtKeyword("||");
+  }
+  bool AtWord() const { return !EndsWord(rest_) && rest_[0] != '+' && rest_[0] != '-'; }
 
   // A sign that stands alone is an ordinary word.
   bool AtLoneSign() const {
@@ -111,10 +139,17 @@ class Parser {
     if (depth > kQueryDepthMax) return Limit("query_depth_max", kQueryDepthMax);
     Clause group;
     for (bool first = true; first || !(rest_.empty() || rest_[0] == ')'); first = false) {
+      SkipSpace();
+      const size_t before = rest_.size();
       const bool both = !first && (TakeKeyword("AND") || TakeKeyword("&&"));
       if (!first && !both && !TakeKeyword("OR")) TakeKeyword("||");
       Occur occur = TakeOccur();
-      GRAPHDB_ASSIGN_OR_RETURN(std::optional<Clause> clause, ParseClause(fields, depth));
+      SkipSpace();
+      const bool plain = rest_.size() == before && !analyzer_.divides();
+      const std::string words = plain ? TakePlainWords() : "";
+      GRAPHDB_ASSIGN_OR_RETURN(std::optional<Clause> clause,
+                               words.empty() ? ParseClause(fields, depth) : Terms(fields, words));
+      if (query_.patterns.size() > kQueryTermsMax) return Limit("query_terms_max", kQueryTermsMax);
       SkipSpace();
       if (both && !group.clauses.empty() && group.clauses.back().occur == Occur::kShould) {
         group.clauses.back().occur = Occur::kMust;
@@ -125,6 +160,23 @@ class Parser {
     }
     if (group.clauses.empty()) return std::nullopt;
     return group;
+  }
+
+  // Takes the next words to which no operator applies, and joins them by single spaces. As in
+  // Lucene, the analyzer gets them as one text.
+  std::string TakePlainWords() {
+    std::string words;
+    while (!AtConjunction() && !AtKeyword("NOT") && AtWord()) {
+      const absl::string_view start = rest_;
+      const absl::StatusOr<Word> word = TakeWord();
+      if (!word.ok() || !word->wildcards.empty() || AtConjunction() || Take(":") || Take("^") ||
+          Take("~")) {
+        rest_ = start;
+        break;
+      }
+      absl::StrAppend(&words, words.empty() ? "" : " ", word->parts[0]);
+    }
+    return words;
   }
 
   // An unknown field matches nothing.
@@ -148,7 +200,6 @@ class Parser {
     GRAPHDB_RETURN_IF_ERROR(TakeBoost());
     if (clause.has_value()) clause->boost = boost_;
     boost_ = 1;
-    if (query_.patterns.size() > kQueryTermsMax) return Limit("query_terms_max", kQueryTermsMax);
     return clause;
   }
 
@@ -162,10 +213,8 @@ class Parser {
     if (Take("[")) return ParseRange(fields, /*includes_first=*/true);
     if (Take("{")) return ParseRange(fields, /*includes_first=*/false);
     if (AtLoneSign()) return Terms(fields, std::exchange(rest_, rest_.substr(1)).substr(0, 1));
-    const auto is_next = [this](absl::string_view word) { return AtKeyword(word); };
-    constexpr absl::string_view kKeywords[] = {"AND", "OR", "NOT", "&&", "||"};
-    if (absl::c_any_of(kKeywords, is_next)) return Fail("expected a term, but found an operator");
-    if (EndsWord(rest_) || rest_[0] == '+' || rest_[0] == '-') return Expected("a term");
+    if (AtConjunction() || AtKeyword("NOT")) return Fail("expected a term, but found an operator");
+    if (!AtWord()) return Expected("a term");
     GRAPHDB_ASSIGN_OR_RETURN(const Word word, TakeWord());
     GRAPHDB_ASSIGN_OR_RETURN(const std::optional<double> edits, TakeTilde(kEditsMax));
     if (!word.wildcards.empty()) return Wildcard(fields, word);
@@ -173,6 +222,13 @@ class Parser {
   }
 
   absl::Status TakeCharacter(std::string* out) {
+    const std::optional<UChar32> escaped = TakeEscapedCodePoint(&rest_);
+    if (!escaped.has_value()) return TakeLiteral(out);
+    AppendCodePoint(*escaped, out);
+    return absl::OkStatus();
+  }
+
+  absl::Status TakeLiteral(std::string* out) {
     if (absl::ConsumePrefix(&rest_, "\\") && rest_.empty()) return Expected("a character");
     const size_t bytes = DecodeUtf8(rest_).bytes;
     out->append(rest_.data(), bytes);
@@ -238,12 +294,12 @@ class Parser {
     TermPattern pattern{fields, ""};
     while (!absl::ConsumePrefix(&rest_, "/")) {
       const size_t size = std::min(rest_.find_first_of("\\/"), rest_.size());
-      pattern.regex += analyzer_.Normalize(rest_.substr(0, size));
+      pattern.regex += analyzer_.NormalizeEach(rest_.substr(0, size));
       rest_.remove_prefix(size);
       if (rest_.empty()) return Expected("the '/' that ends a regular expression");
       if (rest_[0] == '/') continue;
       pattern.regex.push_back('\\');
-      GRAPHDB_RETURN_IF_ERROR(TakeCharacter(&pattern.regex));
+      GRAPHDB_RETURN_IF_ERROR(TakeLiteral(&pattern.regex));
     }
     if (pattern.regex.empty()) return std::nullopt;
     return OfPattern(Kind::kConstant, std::move(pattern));

@@ -15,10 +15,11 @@ namespace {
 using graph::Value;
 using testing::HasSubstr;
 
-std::string Terms(absl::string_view analyzer, absl::string_view text) {
+std::string Terms(absl::string_view analyzer, absl::string_view text, uint32_t version = 1) {
   std::vector<std::string> terms;
-  Analyzer(analyzer).Analyze(text,
-                             [&](const std::string& term, uint32_t) { terms.push_back(term); });
+  Analyzer(analyzer, version).Analyze(text, [&](const std::string& term, uint32_t) {
+    terms.push_back(term);
+  });
   return absl::StrJoin(terms, "|");
 }
 
@@ -44,15 +45,14 @@ TEST(AnalyzerTest, ALongTermIsShortenedAndStaysDistinct) {
 }
 
 // If this fails, replicas would store different entries. See kAnalyzerVersion.
-TEST(AnalyzerTest, TermsAreThoseOfItsVersion) {
+TEST(AnalyzerTest, TermsAreThoseOfVersion1) {
   constexpr char kSample[] =
       "Generously running internationalization; l'été généreusement Häusern aufeinanderfolgenden "
       "caminábamos книгами κόσμος İstanbul'da talossamme 3,5 don't ﬁ ǅ ภาษาไทย 東京タワー 한국어 "
       "الكتاب किताबें";
   std::string all;
-  for (const AnalyzerInfo& one : Analyzers())
+  for (const AnalyzerInfo& one : Analyzers(1))
     absl::StrAppend(&all, one.name, Terms(one.name, kSample));
-  EXPECT_EQ(kAnalyzerVersion, 1u);
   EXPECT_EQ(KeyedHash128(Hash128(), all).ToHex(), "8e4775d8fb368f14f4e406179863a65c");
 }
 
@@ -65,7 +65,7 @@ class QueryTest : public testing::Test {
                                           uint64_t steps = kRankingStepsMax) {
     const absl::StatusOr<Query> query = ParseQuery(text, index_);
     if (!query.ok()) return query.status();
-    Analyzer analyzer(index_.analyzer);
+    Analyzer analyzer(index_.analyzer, index_.analyzer_version);
     std::vector<Postings> parts;
     for (size_t id = documents_.size(); id > 0; --id) {
       parts.emplace_back().Add(id, DocumentOf(analyzer, index_.properties, documents_[id - 1]),
