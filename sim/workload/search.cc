@@ -49,7 +49,7 @@ enum Definition : uint8_t {
 constexpr Definition kFocuses[] = {kFullText, kVector, kRange, kExistence, kDefinitions};
 
 constexpr const char* kCreates[kDefinitions] = {
-    "FULLTEXT INDEX <INDEX> FOR <ALL> ON EACH [e.text, e.title]",
+    "FULLTEXT INDEX <INDEX> FOR <ALL> ON EACH [e.text, e.title]<VERSION>",
     ("VECTOR INDEX <INDEX> FOR <ALL> ON e.vector OPTIONS {indexConfig: {`vector.dimensions`: 3, "
      "`vector.similarity_function`: '<SIMILARITY>'}}"),
     "INDEX <INDEX> FOR <ALL> ON (e.key)",
@@ -60,9 +60,14 @@ constexpr const char* kCreates[kDefinitions] = {
     "CONSTRAINT <INDEX> FOR <ALL> REQUIRE e.serial IS UNIQUE",
     "CONSTRAINT <INDEX> FOR <ALL> REQUIRE e.serial IS KEY"};
 
+// Rewritten titles end with this emoji, which is a term only from analyzer version 2.
+constexpr char kEmoji[] = " \u2605";
+constexpr char kFirstAnalyzer[] = " OPTIONS {indexConfig: {`fulltext.analyzer_version`: 1}}";
+
 // <ONE> binds `e` to one element by its id, and <EACH> to each.
 constexpr char kRewrite[] =
-    "<ONE> SET e.text = <TEXT>, e.title = <TITLE>, e.vector = <VECTOR>, e.key = null, e.at = "
+    "<ONE> SET e.text = <TEXT>, e.title = <TITLE> + ' \\u2605', e.vector = <VECTOR>, e.key = null, "
+    "e.at = "
     "point({x: <K>, y: 0})";
 constexpr char kRepair[] = "<EACH> SET e.needed = 1, e.typed = 1, e.serial = e.tag";
 constexpr const char* kViolations[] = {"<ONE> SET e.needed = null", "<ONE> SET e.typed = 1.0",
@@ -123,6 +128,11 @@ SearchedElements ElementsIn(const v1::Value& state) {
     element.typed_is_integer = !cells[7].has_float_value();
     element.serial = IntegerIn(cells[8]);
   }
+  return elements;
+}
+
+SearchedElements WithoutEmoji(SearchedElements elements) {
+  for (auto& [id, element] : elements) absl::StrReplaceAll({{kEmoji, ""}}, &element.title);
   return elements;
 }
 
@@ -231,11 +241,14 @@ class SearchWorkload final : public Workload {
     bool drops = false;
     bool repairs = false;
     std::optional<SearchQuestion> question;
-    int rows = 1;  // one for each time that the question is asked
+    uint64_t fulltext = 0;  // the number of the full-text index that it searches
+    int rows = 1;           // one for each time that the question is asked
   };
 
   uint64_t IdOf(int64_t i) const { return ids_[static_cast<size_t>(i)]; }
   bool IsEuclidean() const { return slots_[kVector].number % 2 == 1; }
+  // The other full-text indexes get the version that the cluster has when they are created.
+  static bool AsksForFirstAnalyzer(uint64_t number) { return number % 3 == 0; }
 
   std::string PlanChange(Random& rng, Asked* asked) {
     // The searches need the first two, which are therefore mostly there.
@@ -293,7 +306,10 @@ class SearchWorkload final : public Workload {
     if (slots_[kind].number == 0) kind = kRange;  // a condition needs no index
     const SearchQuestion& question =
         asked->question.emplace(DrawQuestion(rng, kind, IsEuclidean()));
-    if (question.index == SearchQuestion::Index::kFullText) asked->index = kFullText;
+    if (question.index == SearchQuestion::Index::kFullText) {
+      asked->index = kFullText;
+      asked->fulltext = slots_[kFullText].number;
+    }
     if (question.index == SearchQuestion::Index::kVector) asked->index = kVector;
     std::string search =
         absl::StrCat("CALL () { ", question.clauses,
@@ -343,6 +359,7 @@ class SearchWorkload final : public Workload {
                {"<YIELD>", of_relationships_ ? "relationship" : "node"},
                {"<INDEX>", absl::StrCat("s", first_, "_", slots_[index].number)},
                {"<SIMILARITY>", IsEuclidean() ? "euclidean" : "cosine"},
+               {"<VERSION>", AsksForFirstAnalyzer(slots_[kFullText].number) ? kFirstAnalyzer : ""},
                {"<TEXT>", drawn_text},
                {"<TITLE>", title},
                {"<VECTOR>", vector},
@@ -385,8 +402,12 @@ class SearchWorkload final : public Workload {
     for (const v1::Value& hit : row.values(0).list_value().items()) {
       found.push_back({hit.list_value().items(0).int_value(), NumberIn(hit.list_value().items(1))});
     }
-    const std::string wrong =
-        CompareHits(found, asked.question->expected(elements), asked.question->count, clue);
+    const auto compare = [&](const SearchedElements& indexed) {
+      return CompareHits(found, asked.question->expected(indexed), asked.question->count, clue);
+    };
+    // All shards and the gateway must have used the same analyzer version.
+    std::string wrong = compare(WithoutEmoji(elements));
+    if (!wrong.empty() && !AsksForFirstAnalyzer(asked.fulltext)) wrong = compare(elements);
     return wrong.empty() ? FindSharedClaim(elements) : wrong;
   }
 

@@ -8,7 +8,9 @@
 //   - No two have the same key, the word "solo" or the vector [0, 0, 1]. An element takes one of
 //     these only after a search has found no other with it.
 //
-// What it does not see: analyzers, and sloppy phrases (core/graph/text/text_test.cc).
+// Full-text indexes have both analyzer versions, whose scores differ by an emoji in some titles.
+//
+// What it does not see: languages, and sloppy phrases (the tests in core/graph/text).
 //
 // Deterministic thread only.
 #pragma once
