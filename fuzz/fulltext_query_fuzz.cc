@@ -15,9 +15,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace text = graphdb::text;
   using graphdb::graph::Value;
   const std::string input(reinterpret_cast<const char*>(data), size);
-  const std::vector<text::AnalyzerInfo> analyzers = text::Analyzers();
+  const uint32_t version = size == 0 ? 1 : 1 + data[size - 1] % text::kAnalyzerVersion;
+  const std::vector<text::AnalyzerInfo> analyzers = text::Analyzers(version);
   graphdb::graph::IndexDefinition index{"words", "Page", {"title", "body"}};
   index.analyzer = std::string(analyzers[size % analyzers.size()].name);
+  index.analyzer_version = version;
   const absl::StatusOr<text::Query> query = text::ParseQuery(input, index);
   if (!query.ok()) {
     const absl::string_view message = query.status().message();
@@ -29,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   const absl::StatusOr<text::TermSelector> selector = text::TermSelector::Of(query->patterns);
   GRAPHDB_CHECK_OK(selector.status());
-  text::Analyzer analyzer(index.analyzer);
+  text::Analyzer analyzer(index.analyzer, version);
   std::vector<text::Postings> parts(1);
   for (const uint64_t id : {1u, 2u}) {
     const Value body = Value::String(id == 1 ? input : "the quick brown fox");

@@ -43,6 +43,7 @@ struct IndexDefinition {
   uint32_t dimensions = 0;                    // kVector; 0: any
   bool euclidean = false;                     // kVector; otherwise the similarity is the cosine
   uint32_t types = 0;                         // kType, as in property_type.h
+  uint32_t analyzer_version = 1;  // kFullText; in a request to create it, 0 leaves the choice open
 
   bool is_constraint() const { return unique || !has_index(); }
   bool has_index() const { return kind != IndexKind::kExistence && kind != IndexKind::kType; }
@@ -64,6 +65,13 @@ inline bool AreBasic(const std::vector<IndexDefinition>& definitions) {
     if (!one.is_basic()) return false;
   }
   return true;
+}
+
+inline bool HasLaterAnalyzer(const std::vector<IndexDefinition>& definitions) {
+  for (const IndexDefinition& one : definitions) {
+    if (one.analyzer_version > 1) return true;
+  }
+  return false;
 }
 
 // What a plan is chosen by. The result of a statement does not depend on it.

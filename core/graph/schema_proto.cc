@@ -4,6 +4,11 @@
 #include <string>
 
 namespace graphdb::graph {
+namespace {
+
+constexpr auto kGuardKind = static_cast<v1::IndexDefinition::Kind>(UINT8_MAX);
+
+}  // namespace
 
 v1::IndexDefinition ToProto(const IndexDefinition& definition) {
   v1::IndexDefinition out;
@@ -18,6 +23,7 @@ v1::IndexDefinition ToProto(const IndexDefinition& definition) {
   out.set_dimensions(definition.dimensions);
   out.set_euclidean(definition.euclidean);
   out.set_types(definition.types);
+  if (definition.analyzer_version > 1) out.set_analyzer_version(definition.analyzer_version);
   return out;
 }
 
@@ -32,7 +38,8 @@ IndexDefinition FromProto(const v1::IndexDefinition& definition) {
           definition.analyzer(),
           definition.dimensions(),
           definition.euclidean(),
-          definition.types()};
+          definition.types(),
+          std::max(definition.analyzer_version(), 1u)};
 }
 
 v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions) {
@@ -44,9 +51,18 @@ v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions) {
 
 std::vector<IndexDefinition> FromProto(const v1::IndexDefinitions& definitions) {
   std::vector<IndexDefinition> out;
-  for (const v1::IndexDefinition& one : definitions.indexes()) out.push_back(FromProto(one));
+  for (const v1::IndexDefinition& one : definitions.indexes()) {
+    if (one.kind() != kGuardKind) out.push_back(FromProto(one));
+  }
   if (!AreBasic(out) && out.front() == IndexDefinition()) out.erase(out.begin());
   return out;
+}
+
+void GuardAnalyzerVersion(v1::IndexDefinitions* definitions) {
+  if (!HasLaterAnalyzer(FromProto(*definitions))) return;
+  v1::IndexDefinition* const guard = definitions->add_indexes();
+  guard->set_name("full-text index with analyzer version 2");  // the refusal quotes it
+  guard->set_kind(kGuardKind);
 }
 
 }  // namespace graphdb::graph

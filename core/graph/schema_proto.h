@@ -15,6 +15,9 @@ IndexDefinition FromProto(const v1::IndexDefinition& definition);
 // These two add and remove the empty entry that marks a list for cluster version 8.
 v1::IndexDefinitions ToProto(const std::vector<IndexDefinition>& definitions);
 std::vector<IndexDefinition> FromProto(const v1::IndexDefinitions& definitions);
+// For a list that another cluster is to adopt. If it has an analyzer version above 1, this adds an
+// entry that makes a program without that version refuse the list. FromProto removes the entry.
+void GuardAnalyzerVersion(v1::IndexDefinitions* definitions);
 
 inline bool IsConstraint(const v1::IndexDefinition& definition) {
   return definition.unique() || definition.kind() == v1::IndexDefinition::EXISTENCE ||

@@ -73,11 +73,15 @@ absl::Status ValidateSettings(const IndexDefinition& definition) {
   }
   if ((kind != IndexKind::kRange && definition.unique != (kind == IndexKind::kKey)) ||
       (!of_text && !(definition.analyzer.empty() && definition.more_labels.empty())) ||
+      (!of_text && definition.analyzer_version > 1) ||
       (kind != IndexKind::kVector && (definition.dimensions != 0 || definition.euclidean)) ||
       (kind != IndexKind::kType && definition.types != 0)) {
     return Invalid(definition, "has a setting of another kind");
   }
-  if (of_text && !text::IsAnalyzer(definition.analyzer)) {
+  if (definition.analyzer_version > text::kAnalyzerVersion) {
+    return Invalid(definition, "has an analyzer version that this program lacks; upgrade it");
+  }
+  if (of_text && !text::IsAnalyzer(definition.analyzer, definition.analyzer_version)) {
     return Invalid(
         definition,
         absl::StrCat("names the unknown analyzer '", definition.analyzer,

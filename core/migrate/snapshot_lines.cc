@@ -268,6 +268,7 @@ void AppendLine(std::string* out, const SnapshotHeader& line) {
     if (index.relationships) Field(out, "entity", "relationship");
     if (!index.more_labels.empty()) Field(out, "more_labels", index.more_labels);
     if (!index.analyzer.empty()) Field(out, "analyzer", index.analyzer);
+    if (index.analyzer_version > 1) Field(out, "analyzer_version", index.analyzer_version);
     if (index.dimensions != 0) Field(out, "dimensions", index.dimensions);
     if (index.euclidean) Field(out, "similarity", "euclidean");
     if (index.types != 0) Field(out, "types", graph::TypeNames(index.types));

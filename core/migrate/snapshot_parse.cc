@@ -13,6 +13,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/property_type.h"
 #include "core/graph/schema_rules.h"
+#include "core/graph/text/analyzer.h"
 #include "core/graph/user_rules.h"
 #include "core/migrate/snapshot_lines.h"
 
@@ -215,6 +216,11 @@ absl::Status ReadSettings(Fields& fields, graph::IndexDefinition* index) {
   if (index->euclidean) fields.Is("similarity", "euclidean");
   if (fields.Has("more_labels")) fields.Texts("more_labels", &index->more_labels);
   if (fields.Has("analyzer")) fields.Text("analyzer", &index->analyzer);
+  // An earlier program omits the version, even of an analyzer that version 1 lacks.
+  uint64_t version =
+      index->analyzer.empty() ? 1 : text::VersionWithAnalyzer(index->analyzer, /*version=*/1);
+  if (fields.Has("analyzer_version")) fields.Unsigned("analyzer_version", &version);
+  index->analyzer_version = static_cast<uint32_t>(std::clamp<uint64_t>(version, 1, UINT32_MAX));
   uint64_t dimensions = 0;
   if (fields.Has("dimensions")) fields.Unsigned("dimensions", &dimensions);
   index->dimensions = static_cast<uint32_t>(std::min<uint64_t>(dimensions, UINT32_MAX));

@@ -11,15 +11,16 @@
 namespace graphdb::storage {
 namespace {
 
-// Version 2 adds pending_through, version 3 the indexes, version 4 the history and the users, and
-// version 5 the kinds of indexes.
+// Version 2 adds pending_through, version 3 the indexes, version 4 the history and the users,
+// version 5 the kinds of indexes, and version 6 their analyzer versions.
 // A marker is written with the lowest version that can hold it, so that older programs can open a
 // finished restore that needs nothing newer.
 constexpr uint8_t kFirstVersion = 1;
 constexpr uint8_t kPendingVersion = 2;
 constexpr uint8_t kIndexesVersion = 3;
 constexpr uint8_t kOriginVersion = 4;
-constexpr uint8_t kVersion = 5;
+constexpr uint8_t kKindsVersion = 5;
+constexpr uint8_t kVersion = 6;
 constexpr absl::string_view kSuffix = "restore";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
@@ -66,6 +67,13 @@ bool ReadKinds(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
       if (!in->Bytes(&text)) return false;
       index.more_labels.push_back(Text(text));
     }
+  }
+  return true;
+}
+
+bool ReadAnalyzerVersions(ByteReader* in, std::vector<graph::IndexDefinition>* indexes) {
+  for (graph::IndexDefinition& index : *indexes) {
+    if (!in->Fixed32(&index.analyzer_version) || index.analyzer_version == 0) return false;
   }
   return true;
 }
@@ -122,7 +130,8 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
   uint8_t version = marker.pending_through != Timestamp(0) ? kPendingVersion : kFirstVersion;
   if (!marker.indexes.empty()) version = kIndexesVersion;
   if (!marker.source_history.empty() || !marker.users.empty()) version = kOriginVersion;
-  if (!graph::AreBasic(marker.indexes)) version = kVersion;
+  if (!graph::AreBasic(marker.indexes)) version = kKindsVersion;
+  if (graph::HasLaterAnalyzer(marker.indexes)) version = kVersion;
   std::string out(1, static_cast<char>(version));
   out.push_back(static_cast<char>(marker.state));
   PutBytes(&out, marker.snapshot_id);
@@ -138,7 +147,10 @@ std::string EncodeRestoreMarker(const RestoreMarker& marker) {
     PutBytes(&out, marker.source_history);
     PutUsers(&out, marker.users);
   }
-  if (version == kVersion) PutKinds(&out, marker.indexes);
+  if (version >= kKindsVersion) PutKinds(&out, marker.indexes);
+  for (const graph::IndexDefinition& index : marker.indexes) {
+    if (version == kVersion) PutFixed32(&out, index.analyzer_version);
+  }
   return out;
 }
 
@@ -164,7 +176,8 @@ absl::StatusOr<RestoreMarker> DecodeRestoreMarker(absl::string_view bytes) {
       !in.Bytes(&digest) || (version >= kPendingVersion && !in.Fixed64(&pending_through)) ||
       (version >= kIndexesVersion && !ReadIndexes(&in, &marker.indexes)) ||
       (version >= kOriginVersion && (!in.Bytes(&history) || !ReadUsers(&in, &marker.users))) ||
-      (version == kVersion && !ReadKinds(&in, &marker.indexes)) || !in.empty()) {
+      (version >= kKindsVersion && !ReadKinds(&in, &marker.indexes)) ||
+      (version == kVersion && !ReadAnalyzerVersions(&in, &marker.indexes)) || !in.empty()) {
     return absl::DataLossError("the restore marker is truncated or damaged");
   }
   if (state < 1 || state > (version >= kPendingVersion ? 3 : 2)) {

@@ -85,7 +85,7 @@ bool IsCovered(const v1::ShardIndex& index, const ElementVersion& version) {
 }
 
 text::Document DocumentOf(const v1::ShardIndex& index, const ElementVersion& version) {
-  text::Analyzer analyzer(index.analyzer());
+  text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
   return text::DocumentOf(analyzer, {index.properties().begin(), index.properties().end()},
                           version.node.properties);
 }

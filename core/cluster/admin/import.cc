@@ -294,8 +294,9 @@ Progress Begin(control::JobRef job) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await live::ConfirmedRole(context));
   if (role.role() != v1::MigrationRoute::NONE) co_return co_await live::ImportByFollowing(job);
   if (job->request.import().begin().has_indexes()) {
-    const bool basic = graph::AreBasic(schema::FromProto(job->request.import().begin().indexes()));
-    GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context, basic)).status());
+    const uint32_t needed =
+        schema::VersionFor(schema::FromProto(job->request.import().begin().indexes()));
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context, needed)).status());
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
   bool took_over = false;

@@ -8,13 +8,19 @@
 
 namespace graphdb::cluster::schema {
 
+uint32_t VersionFor(const std::vector<graph::IndexDefinition>& definitions) {
+  if (graph::HasLaterAnalyzer(definitions)) return shard::kAnalyzersClusterVersion;
+  return graph::AreBasic(definitions) ? shard::kIndexClusterVersion
+                                      : shard::kIndexKindsClusterVersion;
+}
+
 Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
-                                                          bool basic) {
-  const uint32_t needed = basic ? shard::kIndexClusterVersion : shard::kIndexKindsClusterVersion;
-  return control::AwaitClusterVersion(
-      context,
-      basic ? "indexes and constraints need" : "these kinds of indexes and constraints need",
-      needed);
+                                                          uint32_t needed) {
+  const char* subject = "these kinds of indexes and constraints need";
+  if (needed == shard::kIndexClusterVersion) subject = "indexes and constraints need";
+  if (needed == shard::kAnalyzersClusterVersion)
+    subject = "a full-text index with analyzer version 2 needs";
+  return control::AwaitClusterVersion(context, subject, needed);
 }
 
 Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit) {
@@ -26,7 +32,8 @@ Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit ed
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
     if (!changed) co_return meta.schema();
     if (meta.cluster_version() < shard::kIndexClusterVersion) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await AwaitIndexVersion(context));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(meta,
+                                  co_await AwaitIndexVersion(context, shard::kIndexClusterVersion));
       continue;
     }
     std::sort(next.mutable_indexes()->begin(), next.mutable_indexes()->end(),

@@ -6,16 +6,20 @@
 // Deterministic thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "core/cluster/control/shard_control.h"
+#include "core/graph/schema.h"
 
 namespace graphdb::cluster::schema {
 
-// Waits a few seconds for cluster version 3, or for version 8 unless the definitions are `basic`
-// (core/graph/schema.h). Returns the state that has it.
+// The cluster version that the definitions need.
+uint32_t VersionFor(const std::vector<graph::IndexDefinition>& definitions);
+// Waits a few seconds for a result of VersionFor. Returns the state that has that version.
 Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
-                                                          bool basic = true);
+                                                          uint32_t needed);
 
 // Changes `next`, which already has its new revision, and returns true; or returns false.
 using Edit = std::function<absl::StatusOr<bool>(v1::Schema* next)>;

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/live/side_indexes.h"
+#include "core/graph/schema_proto.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -52,6 +53,7 @@ Task<absl::Status> IndexFollower::Compare() {
   adopt.mutable_adopt()->set_stream(ends_.stream);
   adopt.mutable_adopt()->set_revision(primary_.indexes_revision());
   *adopt.mutable_adopt()->mutable_indexes() = primary_.indexes();
+  graph::GuardAnalyzerVersion(adopt.mutable_adopt()->mutable_indexes());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::SideReply adopted,
                               co_await Call(ends_.follower, std::move(adopt)));
   const v1::SideState& follower = adopted.state();

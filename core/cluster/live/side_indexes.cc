@@ -107,11 +107,10 @@ SideResult AdoptIndexes(const Context& context, v1::AdoptIndexes adopt) {
         const v1::SideReply reply,
         co_await DescribeInRole(context, v1::LIVE_FOLLOWER, adopt.stream()));
     if (reply.refused() || meta.cluster_version() < shard::kIndexClusterVersion) co_return reply;
-    if (meta.cluster_version() < shard::kIndexKindsClusterVersion &&
-        !graph::AreBasic(schema::FromProto(adopt.indexes()))) {
+    const uint32_t needed = schema::VersionFor(schema::FromProto(adopt.indexes()));
+    if (meta.cluster_version() < needed) {
       co_return absl::InvalidArgumentError(
-          control::VersionRefusal(context, "the definitions need", shard::kIndexKindsClusterVersion)
-              .message());
+          control::VersionRefusal(context, "the definitions need", needed).message());
     }
     v1::Schema next = schema::Successor(meta.schema());
     if (Follow(adopt, reply.state().role(), &next)) {

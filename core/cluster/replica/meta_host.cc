@@ -148,6 +148,8 @@ void MetaHost::ProposeFounding() {
   // A program that would misread the restored definitions must not join.
   if (!graph::AreBasic(founding.indexes))
     found->set_cluster_version(shard::kIndexKindsClusterVersion);
+  if (graph::HasLaterAnalyzer(founding.indexes))
+    found->set_cluster_version(shard::kAnalyzersClusterVersion);
   Propose(std::move(command));
 }
 

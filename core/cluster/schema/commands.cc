@@ -13,6 +13,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/schema/advance.h"
+#include "core/cluster/schema/analyzer_choice.h"
 #include "core/cluster/schema/await.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/schema_rules.h"
@@ -38,7 +39,8 @@ using graph::kLabelIndexName;
 std::string KindOf(bool constraint) { return constraint ? "constraint" : "index"; }
 const char* TitleOf(bool constraint) { return constraint ? "Constraint" : "Index"; }
 
-std::string GeneratedName(const v1::IndexDefinition& definition) {
+std::string GeneratedName(v1::IndexDefinition definition) {
+  definition.clear_analyzer_version();
   const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
   return absl::StrCat(KindOf(IsConstraint(definition)), "_", hash.substr(0, 8));
 }
@@ -134,16 +136,24 @@ class Commands final : public cypher::SchemaCommands {
       co_return SchemaError("IndexNameExists", "the name `labels` belongs to the label index");
     }
     if (!definition.is_basic()) {
-      GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitIndexVersion(context_, /*basic=*/false)).status());
+      const uint32_t needed = VersionFor({definition});
+      GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitIndexVersion(context_, needed)).status());
+    }
+    const bool any_version = definition.analyzer_version == 0;
+    if (any_version) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const uint32_t version, co_await NewAnalyzerVersion(context_));
+      if (version > 1) wanted.set_analyzer_version(version);
     }
     std::string name = wanted.name();
     const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
       if (const v1::SchemaIndex* const rival = FindRival(*next, FromProto(wanted))) {
         name = rival->definition().name();
+        v1::IndexDefinition asked = wanted;
+        if (any_version) asked.set_analyzer_version(rival->definition().analyzer_version());
         // The first attempt may have reached the other side of a migration.
-        const bool repeated = request_.retry && FromProto(rival->definition()) == FromProto(wanted);
-        if ((if_not_exists && Satisfies(rival->definition(), wanted)) || repeated) return false;
-        return ExistsError(rival->definition(), wanted);
+        const bool repeated = request_.retry && FromProto(rival->definition()) == FromProto(asked);
+        if ((if_not_exists && Satisfies(rival->definition(), asked)) || repeated) return false;
+        return ExistsError(rival->definition(), asked);
       }
       if (static_cast<size_t>(next->indexes_size()) >= graph::kIndexesMax) {
         return absl::ResourceExhaustedError(

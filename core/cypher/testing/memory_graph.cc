@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/cypher/api/fragment.h"
+#include "core/graph/text/analyzer.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -49,6 +50,7 @@ graph::Catalog MemoryGraph::Catalog() const {
 
 txn::AsyncOr<bool> MemorySchema::Create(graph::IndexDefinition definition, bool if_not_exists) {
   if (definition.name.empty()) definition.name = absl::StrCat("index_", indexes_.size() + 1);
+  if (definition.analyzer_version == 0) definition.analyzer_version = text::kAnalyzerVersion;
   const auto at = std::find_if(indexes_.begin(), indexes_.end(),
                                [&](const auto& index) { return index.name >= definition.name; });
   if (at != indexes_.end() && at->name == definition.name) {

@@ -55,7 +55,10 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   begin->set_from_timestamp(header.from_seq.value());
   begin->set_to_timestamp(header.to_seq.value());
   begin->set_repair_to_digest(options_.repair_to_digest);
-  if (!header.indexes.empty()) *begin->mutable_indexes() = graph::ToProto(header.indexes);
+  if (!header.indexes.empty()) {
+    *begin->mutable_indexes() = graph::ToProto(header.indexes);
+    graph::GuardAnalyzerVersion(begin->mutable_indexes());
+  }
   GRAPHDB_ASSIGN_OR_RETURN(const v1::ImportProgress progress, Send(std::move(request)));
   report_.unneeded = progress.done();
   report_.followed = progress.followed();

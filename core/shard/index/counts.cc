@@ -43,7 +43,7 @@ absl::Status CountTerms(const v1::ShardIndex& index, absl::string_view key,
   if (!applies || (step < 0 && GRAPHDB_MUTANT("rule-X9.subtracts-totals"))) return absl::OkStatus();
   GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
   GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, DecodeElement(key, record));
-  text::Analyzer analyzer(index.analyzer());
+  text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
   const text::Totals totals =
       text::TotalsOf(analyzer, NamesOf(index.properties()), element.properties);
   for (size_t i = 0; i < totals.size(); ++i) (*counts)[NameOfTotal(index, i)] += step * totals[i];

@@ -41,7 +41,7 @@ void DeriveTrigrams(const v1::ShardIndex& index, const graph::PropertyMap& prope
 }
 
 void DeriveTerms(const v1::ShardIndex& index, const graph::PropertyMap& properties, TakeKey take) {
-  text::Analyzer analyzer(index.analyzer());
+  text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
   const text::Document document =
       text::DocumentOf(analyzer, NamesOf(index.properties()), properties);
   for (const auto& [key, occurrences] : document.occurrences) take(key, occurrences);
@@ -110,7 +110,7 @@ std::vector<v1::ShardIndex> StoredIndexesOf(const v1::IndexDefinition& definitio
       index.set_entries(v1::ShardIndex::TERMS);
       *index.mutable_more_labels() = definition.more_labels();
       index.set_analyzer(definition.analyzer());
-      index.set_analyzer_version(text::kAnalyzerVersion);
+      index.set_analyzer_version(std::max(definition.analyzer_version(), 1u));
       return {index};
     case v1::IndexDefinition::VECTOR:
       // A search needs only the list of the elements, which for nodes is the label index.
@@ -163,7 +163,8 @@ absl::StatusOr<bool> AppliesTo(const v1::ShardIndex& index, absl::string_view ke
 }
 
 absl::Status CheckAnalyzer(const v1::ShardIndex& index) {
-  if (index.analyzer_version() == text::kAnalyzerVersion && text::IsAnalyzer(index.analyzer())) {
+  if (index.analyzer_version() != 0 &&
+      text::IsAnalyzer(index.analyzer(), index.analyzer_version())) {
     return absl::OkStatus();
   }
   return absl::UnimplementedError(absl::StrCat(

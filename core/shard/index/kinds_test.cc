@@ -180,7 +180,7 @@ TEST_F(KindsTest, AnotherVersionOfAnAnalyzerDerivesNothing) {
   *indexes.Add() = StoredIndexesOf(graph::ToProto(graph::IndexDefinition{
       "t", "D", {"p"}, false, IndexKind::kFullText, false, {}, "simple"}))[0];
   indexes[0].set_number(1);
-  indexes[0].set_analyzer_version(indexes[0].analyzer_version() + 1);
+  indexes[0].set_analyzer_version(text::kAnalyzerVersion + 1);
   const v1::TxnWrite write = Writing(1, Value::String("a")).writes(0);
   const absl::Status status =
       ForEachEntry(kShard, indexes, storage::VersionedKey(write.key(), Timestamp(1)),

@@ -54,7 +54,7 @@ class PostingsPage {
     GRAPHDB_COVER("shard.postings_derived");
     ElementScan scan(context_, index.relationships(),
                      index.more_labels().empty() ? index.label() : "");
-    text::Analyzer analyzer(index.analyzer());
+    text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
     const std::vector<std::string> fields = NamesOf(index.properties());
     const auto take = [&](const VisibleEntry& entry) -> absl::Status {
       const std::string key = scan.KeyOf(entry);

@@ -105,7 +105,7 @@ AsyncOr<std::vector<std::string>> DistributedTransaction::WrittenElements(bool r
 AsyncOr<text::Postings> DistributedTransaction::OwnPostings(const TermSearch& search,
                                                             const std::vector<std::string>& keys) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto selector, text::TermSelector::Of(search.patterns));
-  text::Analyzer analyzer(search.index.analyzer);
+  text::Analyzer analyzer(search.index.analyzer, search.index.analyzer_version);
   text::Postings postings;
   for (size_t first = 0; first < keys.size(); first += kOwnKeysPerRound()) {
     const size_t end = std::min(keys.size(), first + kOwnKeysPerRound());

@@ -55,7 +55,7 @@ AsyncOr<std::optional<graph::IndexDefinition>> GraphTransaction::FindIndex(std::
 AsyncOr<PostingsPage> GraphTransaction::FindPostings(TermSearch search,
                                                      std::optional<std::string>) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto selector, text::TermSelector::Of(search.patterns));
-  text::Analyzer analyzer(search.index.analyzer);
+  text::Analyzer analyzer(search.index.analyzer, search.index.analyzer_version);
   text::Postings postings;
   std::set<ElementId> seen;
   ElementSearch all;

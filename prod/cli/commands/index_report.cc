@@ -33,6 +33,7 @@ Json IndexesJson(const std::vector<graph::IndexDefinition>& definitions) {
     if (one.relationships) entry["entity"] = "relationship";
     if (!one.more_labels.empty()) entry["more_labels"] = one.more_labels;
     if (!one.analyzer.empty()) entry["analyzer"] = one.analyzer;
+    if (one.analyzer_version > 1) entry["analyzer_version"] = one.analyzer_version;
     if (one.dimensions != 0) entry["dimensions"] = one.dimensions;
     if (one.euclidean) entry["similarity"] = "euclidean";
     if (one.types != 0) entry["types"] = graph::TypeNames(one.types);

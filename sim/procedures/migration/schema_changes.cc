@@ -57,7 +57,7 @@ std::string StatementOfOtherKind(const graph::IndexDefinition& definition) {
     case Kind::kFullText:
       return absl::StrCat(head, "ON EACH [", properties,
                           "] OPTIONS {indexConfig: {`fulltext.analyzer`: '", definition.analyzer,
-                          "'}}");
+                          "', `fulltext.analyzer_version`: ", definition.analyzer_version, "}}");
     case Kind::kVector:
       return absl::StrCat(head, "ON ", properties,
                           " OPTIONS {indexConfig: {`vector.dimensions`: ", definition.dimensions,
@@ -159,6 +159,10 @@ SchemaChanges::SchemaChanges(World& world, uint64_t seed, uint32_t pace_ms, Send
              {{"", "a", {"a", "b"}, false}}} {
   if (world.options().version < shard::kIndexKindsClusterVersion) return;
   IndexDefinitions others = OtherKinds();
+  for (graph::IndexDefinition& one : others) {
+    const bool possible = world.options().version >= shard::kAnalyzersClusterVersion;
+    if (possible && !one.analyzer.empty() && !one.relationships) one.analyzer_version = 2;
+  }
   for (uint64_t left = random_.Below(kOtherSlotsMax + 1); left > 0; --left) {
     const auto chosen = others.begin() + static_cast<ptrdiff_t>(random_.Below(others.size()));
     slots_.push_back({*chosen});
