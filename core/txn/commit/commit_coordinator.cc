@@ -98,7 +98,8 @@ bool CommitCoordinator::OnPieceApplied(size_t part, Effects* effects) {
   std::string().swap(parts_[part].pieces[progress.applied++]);
   progress.sent = false;
   const bool complete = progress.applied == parts_[part].pieces.size();
-  if (!complete && part != home_ && !std::exchange(keeping_alive_, true)) {
+  const bool is_last = complete && prepared_ + 1 == parts_.size();
+  if (!is_last && part != home_ && !std::exchange(keeping_alive_, true)) {
     Send({Kind::kKeepAlive, home_, 0}, effects);
   }
   SendPieces(effects);
@@ -236,6 +237,8 @@ void CommitCoordinator::OnCommitReply(const Sent& sent, const commit_event::Repl
       verdict.verdict() == v1::VERDICT_REFUSED || verdict.verdict() == v1::VERDICT_TOO_OLD;
   CommitDecision decision;
   decision.message = verdict.message();
+  decision.reserved = verdict.reserved();
+  decision.key = verdict.key();
   if (verdict.verdict() == v1::VERDICT_DONE || verdict.verdict() == v1::VERDICT_DUPLICATE) {
     decision.state = CommitState::kCommitted;
     decision.commit_ts = Timestamp(verdict.commit_ts());
@@ -269,6 +272,8 @@ void CommitCoordinator::OnPrepareReply(const Sent& sent, const commit_event::Rep
     return Abort(CommitState::kCommitted, verdict.message(), effects);
   }
   if (verdict.verdict() != v1::VERDICT_DONE) {
+    refusal_.reserved = verdict.reserved();
+    refusal_.key = verdict.key();
     return Abort(StateOf(verdict.verdict()), verdict.message(), effects);
   }
   if (in_pieces() && !OnPieceApplied(sent.part, effects)) return;
@@ -316,7 +321,7 @@ void CommitCoordinator::OnDecideReply(const Sent& sent, const commit_event::Repl
     case v1::TXN_ABORTED:
       GRAPHDB_COVER("txn.decision_lost_to_abort");
       decision.state = CommitState::kConflict;
-      decision.message = "aborted by another";
+      decision.message = "the shards gave up waiting for the commit, which was too slow";
       outcome_ = v1::TXN_ABORTED;
       break;
     default:

@@ -61,6 +61,8 @@ struct CommitDecision {
   std::string result;  // kCommitted by an earlier attempt: what that one stored
   bool duplicate = false;
   std::string message;
+  bool reserved = false;  // of kConflict, as in VerdictResponse
+  std::string key;        // likewise
 };
 
 namespace commit_event {

@@ -117,8 +117,8 @@ void PieceCutter::AddWrite(v1::TxnWrite write) {
 }
 
 std::vector<CommitPart> PieceCutter::Finish(Slot home_slot, size_t* home) && {
-  const bool cut = std::any_of(shards_.begin(), shards_.end(),
-                               [](const auto& entry) { return !entry.second.out.pieces.empty(); });
+  // Shards have patience only with pieces. Many parts that each fit one take as long to apply.
+  const bool cut = shards_.size() > 1 || !shards_.begin()->second.out.pieces.empty();
   std::vector<CommitPart> parts;
   for (auto& [id, shard] : shards_) {
     const bool is_home = id == map_.ShardOf(home_slot);

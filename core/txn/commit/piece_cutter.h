@@ -42,7 +42,7 @@ class PieceCutter {
   void AddRead(std::string key);
   void AddWrite(v1::TxnWrite write);
 
-  // The parts are whole if none of them had to be cut. Sets `home` to the part with `home_slot`.
+  // A single part is whole if it did not have to be cut. Sets `home` to the part with `home_slot`.
   std::vector<CommitPart> Finish(Slot home_slot, size_t* home) &&;
 
  private:
