@@ -193,11 +193,12 @@ void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) 
       ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
   auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
     if (admitted.has_transaction()) {
+      const uint64_t shape = statement::ShapeOfBatch(admitted.batch());
       auto step = [this, batch = std::move(*admitted.mutable_batch())](
-                      txn::GraphTransaction& transaction, statement::DeferredReads&) mutable {
-        return txn::ExecuteBatchStep(transaction, transactions_.limits(), std::move(batch));
+                      statement::TransactionSteps& steps) mutable {
+        return statement::RunBatchStep(steps, transactions_.limits(), std::move(batch));
       };
-      return open_->RunStep(statement, admitted.transaction(), std::move(step));
+      return open_->RunStep(statement, admitted.transaction(), shape, std::move(step));
     }
     const auto awaited = [&statement] {
       (void)statement.Unread();
@@ -240,15 +241,14 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
                       std::move(hooks));
     }
     v1::TransactionRef ref = admitted.transaction();
+    const uint64_t shape = txn::ShapeOf(admitted.query().text());
     auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
-                 hooks = std::move(hooks)](txn::GraphTransaction& transaction,
-                                           statement::DeferredReads& deferred) mutable {
-      hooks.open = &transaction;
-      hooks.deferred = &deferred;
+                 hooks = std::move(hooks)](statement::TransactionSteps& steps) mutable {
+      hooks.open = &steps;
       return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
                       std::move(hooks));
     };
-    return open_->RunStep(statement, std::move(ref), std::move(step));
+    return open_->RunStep(statement, std::move(ref), shape, std::move(step));
   };
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }

@@ -28,15 +28,19 @@ txn::AsyncOr<std::string> NeverCommitted(txn::GraphTransaction&) {
   co_return absl::AbortedError("the transaction did not commit; run it again");
 }
 
+txn::AsyncOr<std::string> WithoutResult(Task<absl::Status> task) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await std::move(task));
+  co_return std::string();
+}
+
 }  // namespace
 
 struct OpenTransactions::Open {
-  explicit Open(Statement& statement) : holder(statement) {}
+  explicit Open(Statement& statement) : holder(statement), work(statement) {}
 
   Statement& holder;
   std::string id;
-  txn::GraphTransaction* transaction = nullptr;
-  DeferredReads deferred;
+  TransactionSteps work;
   uint64_t steps = 0;
   Statement* running_step = nullptr;
   std::optional<absl::Status> end;
@@ -52,11 +56,7 @@ Task<v1::ClientResponse> OpenTransactions::Hold(Statement& statement, txn::RunRe
                                          " transactions are open on this node; try again"));
   }
   const auto open = std::make_shared<Open>(statement);
-  how.once = true;
-  const txn::TransactionManager::Body body = [this, open](txn::GraphTransaction& transaction) {
-    return AwaitEnd(open, transaction);
-  };
-  absl::StatusOr<txn::RunOutcome> outcome = co_await manager_.Run(std::move(how), body);
+  absl::StatusOr<txn::RunOutcome> outcome = co_await RunToEnd(open, std::move(how));
   // The holder was stopped during the commit, and has had its own answer.
   if (absl::IsCancelled(outcome.status())) outcome = absl::AbortedError(kStopped);
   v1::ClientResponse response = ResponseOf(outcome);
@@ -65,11 +65,26 @@ Task<v1::ClientResponse> OpenTransactions::Hold(Statement& statement, txn::RunRe
   co_return response;
 }
 
-txn::AsyncOr<std::string> OpenTransactions::AwaitEnd(OpenRef open,
-                                                     txn::GraphTransaction& transaction) {
+txn::AsyncOr<txn::RunOutcome> OpenTransactions::RunToEnd(OpenRef open, txn::RunRequest how) {
+  if (!how.read_only && how.past == Timestamp()) {
+    const txn::TransactionManager::InteractiveBody writes =
+        [this, &open](txn::InteractiveTransaction& transaction) {
+          open->work.Attach(transaction);
+          return AwaitEnd(open);
+        };
+    co_return co_await manager_.RunInteractive(std::move(how), writes);
+  }
+  how.once = true;
+  const txn::TransactionManager::Body reads = [this, &open](txn::GraphTransaction& transaction) {
+    open->work.Attach(transaction);
+    return WithoutResult(AwaitEnd(open));
+  };
+  co_return co_await manager_.Run(std::move(how), reads);
+}
+
+Task<absl::Status> OpenTransactions::AwaitEnd(OpenRef open) {
   GRAPHDB_CO_RETURN_IF_ERROR(open->holder.stopped());
   open->id = absl::StrCat(env_.random.Secret(kIdBytes), ++begun_);
-  open->transaction = &transaction;
   open_.emplace(open->id, open);
   open->holder.OnStop([this, open] { End(open, absl::AbortedError(kStopped)); });
   v1::ClientResponse begun;
@@ -80,8 +95,7 @@ txn::AsyncOr<std::string> OpenTransactions::AwaitEnd(OpenRef open,
   open->holder.OnStop(nullptr);
   // The caller of End is still on the stack, and may use the holder.
   if (!open->end->ok()) (void)co_await open->holder.Pause(Duration());
-  GRAPHDB_CO_RETURN_IF_ERROR(*open->end);
-  co_return std::string();
+  co_return *open->end;
 }
 
 void OpenTransactions::End(const OpenRef& open, absl::Status how) {
@@ -111,7 +125,7 @@ absl::StatusOr<OpenTransactions::OpenRef> OpenTransactions::Advance(const v1::Tr
 }
 
 Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::TransactionRef ref,
-                                                   Step step) {
+                                                   uint64_t shape, Step step) {
   const absl::StatusOr<OpenRef> next = Advance(ref);
   if (!next.ok()) co_return ResponseOf(next.status());
   const OpenRef& open = *next;
@@ -125,16 +139,12 @@ Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::Tra
   Reservation& memory = open->holder.memory();
   (void)memory.Hold(Reservation::Part::kTransaction, 0);
   open->running_step = &statement;
-  v1::ClientResponse response;
-  if (statement.may_write()) {
-    response = co_await open->deferred.RepeatAll(statement, *open->transaction);
-  }
-  if (response.error().code() == 0) response = co_await step(*open->transaction, open->deferred);
+  v1::ClientResponse response = co_await open->work.Begin(statement, shape);
+  if (response.error().code() == 0) response = co_await step(open->work);
+  open->work.End();
   open->running_step = nullptr;
   (void)statement.memory().Hold(Reservation::Part::kTransaction, 0);
-  const absl::Status held =
-      memory.Hold(Reservation::Part::kTransaction,
-                  open->transaction->MemoryBytes() + open->deferred.MemoryBytes());
+  const absl::Status held = memory.Hold(Reservation::Part::kTransaction, open->work.MemoryBytes());
   if (response.error().code() == 0 && !held.ok()) response = ResponseOf(held);
   const bool failed = response.error().code() != 0 || !statement.stopped().ok();
   if (open->end.has_value()) {
@@ -149,7 +159,7 @@ Task<v1::ClientResponse> OpenTransactions::Commit(Statement& statement, v1::Tran
   const absl::StatusOr<OpenRef> next = Advance(ref);
   if (!next.ok()) co_return ResponseOf(next.status());
   const OpenRef& open = *next;
-  statement.control()->may_commit = open->transaction->has_writes();
+  statement.control()->may_commit = open->work.transaction().has_writes();
   End(open, absl::OkStatus());
   Completion<v1::ClientResponse> outcome = open->outcome;
   co_return co_await outcome;

@@ -18,8 +18,8 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
-#include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/statement.h"
+#include "core/cluster/statement/transaction_steps.h"
 #include "core/txn/client/transaction_manager.h"
 #include "proto/client.pb.h"
 
@@ -29,14 +29,16 @@ inline constexpr size_t kOpenTransactionsMax = 2'000;  // txn.open_max
 
 class OpenTransactions {
  public:
-  using Step = absl::AnyInvocable<Task<v1::ClientResponse>(txn::GraphTransaction&, DeferredReads&)>;
+  using Step = absl::AnyInvocable<Task<v1::ClientResponse>(TransactionSteps&)>;
 
   OpenTransactions(env::Env& env, txn::TransactionManager& manager)
       : env_(env), manager_(manager) {}
 
   // Each returns the last response of `statement`, which outlives the task.
   Task<v1::ClientResponse> Hold(Statement& statement, txn::RunRequest how);
-  Task<v1::ClientResponse> RunStep(Statement& statement, v1::TransactionRef ref, Step step);
+  // `shape` is as in txn::ContentionHistory.
+  Task<v1::ClientResponse> RunStep(Statement& statement, v1::TransactionRef ref, uint64_t shape,
+                                   Step step);
   Task<v1::ClientResponse> Commit(Statement& statement, v1::TransactionRef ref);
   // Learns whether the transaction with this session and sequence has committed, and otherwise
   // makes sure that it never will. Any node can do this.
@@ -53,7 +55,9 @@ class OpenTransactions {
   struct Open;
   using OpenRef = std::shared_ptr<Open>;
 
-  txn::AsyncOr<std::string> AwaitEnd(OpenRef open, txn::GraphTransaction& transaction);
+  txn::AsyncOr<txn::RunOutcome> RunToEnd(OpenRef open, txn::RunRequest how);
+  // Returns OK if the transaction is to commit.
+  Task<absl::Status> AwaitEnd(OpenRef open);
   // The transaction, if `ref` is its next step. Any other step rolls it back.
   absl::StatusOr<OpenRef> Advance(const v1::TransactionRef& ref);
   // OK commits. Has no effect if the end has already been decided.

@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
@@ -28,6 +29,8 @@ namespace {
 constexpr Threshold kInlineRequestBytesMax{"inline-request-bytes", 256u << 10};
 // A statement moves to a worker after a read that is too large to be answered on the loop.
 constexpr size_t kElementsPerStep = 16;
+// A contended step sends no rows before its turn, up to this many times the backlog of a client.
+constexpr size_t kHeldBacklogs = 16;
 constexpr Duration kSettlePause = Duration::Milliseconds(100);
 
 v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text) {
@@ -112,9 +115,17 @@ class QueryRun {
   txn::AsyncOr<std::string> AttemptInner(const cypher::InnerBody& body,
                                          txn::GraphTransaction& transaction);
   txn::AsyncOr<txn::RunOutcome> RunStep();
+  Task<absl::Status> AttemptStep(txn::GraphTransaction& transaction);
+  // `random` is as it was before the step.
+  void RecordStep(Random random);
+  static txn::AsyncOr<std::string> Replay(std::unique_ptr<QueryRun> run,
+                                          txn::GraphTransaction& transaction);
   cypher::ExecuteOptions Options();
   size_t LargeRead() const { return kElementsPerStep * hooks_.tuning.inline_read_steps; }
-  bool MustSend() const { return streams_ && results_.full(); }
+  bool MustSend() const {
+    return streams_ && results_.full() &&
+           (results_.sent_any() || results_.buffered_bytes() >= held_bytes_max_);
+  }
   Task<absl::Status> Yield();
   Task<absl::Status> Sleep(Duration duration);
 
@@ -126,8 +137,9 @@ class QueryRun {
   size_t request_bytes_ = 0;  // of the text and the parameters, in an open transaction
   txn::TransactionManager* manager_ = nullptr;  // set by Run
   bool streams_ = false;
-  bool reads_copy_ = false;  // at a timestamp of the other side of a live migration
-  bool discarded_ = false;   // execution was ended early, because the client wants no more rows
+  size_t held_bytes_max_ = 0;  // of the result, before it begins to stream
+  bool reads_copy_ = false;    // at a timestamp of the other side of a live migration
+  bool discarded_ = false;     // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
   bool on_system_database_ = false;
   statement::Baton baton_;
@@ -138,9 +150,11 @@ Task<absl::Status> QueryRun::TakeParameters(v1::QueryRequest* query) {
   if (statement_.memory().bytes() > kInlineRequestBytesMax()) co_await statement_.ToWorker();
   absl::StatusOr<cypher::DatumMap> parameters =
       cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
-  if (hooks_.deferred != nullptr && plan_->may_use_image()) request_bytes_ = query->ByteSizeLong();
-  query->clear_parameters();
+  if (hooks_.open != nullptr) request_bytes_ = query->ByteSizeLong();
+  if (request_bytes_ > statement::kFingerprintBytesMax) query->clear_parameters();
   co_await statement_.ToLoop();
+  if (hooks_.open != nullptr) hooks_.open->Identify(*query);
+  query->clear_parameters();
   if (!parameters.ok()) co_return parameters.status();
   parameters_ = *std::move(parameters);
   co_return absl::OkStatus();
@@ -216,21 +230,21 @@ Task<absl::Status> QueryRun::RunTasks(std::vector<cypher::ParallelTask*> tasks) 
 }
 
 bool QueryRun::MayDefer(const txn::GraphTransaction& transaction) const {
-  return hooks_.deferred != nullptr && hooks_.deferred->HasRoomFor(request_bytes_) &&
+  return hooks_.open != nullptr && hooks_.open->deferred().HasRoomFor(request_bytes_) &&
          plan_->covers_other_plans() &&
          (!transaction.has_writes() || GRAPHDB_MUTANT("rule-R3.own-writes"));
 }
 
 void QueryRun::Defer() {
-  auto read = [plan = plan_, parameters = std::move(parameters_), manager = manager_,
-               random = hooks_.random, &tuning = hooks_.tuning](
-                  statement::Statement& step, txn::GraphTransaction& transaction) mutable {
+  auto read = [plan = plan_, parameters = parameters_, manager = manager_, random = hooks_.random,
+               &tuning = hooks_.tuning](statement::Statement& step,
+                                        txn::GraphTransaction& transaction) mutable {
     auto run = std::make_unique<QueryRun>(step, plan, QueryHooks{random, tuning, {}, {}});
     run->parameters_ = std::move(parameters);
     run->manager_ = manager;
     return Repeat(std::move(run), transaction);
   };
-  hooks_.deferred->Add(std::move(read), request_bytes_);
+  hooks_.open->deferred().Add(std::move(read), request_bytes_);
 }
 
 Task<v1::ClientResponse> QueryRun::Repeat(std::unique_ptr<QueryRun> run,
@@ -375,10 +389,61 @@ Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body, uint64_t session) 
   co_return statement_.stopped().ok() ? status : statement_.stopped();
 }
 
+Task<absl::Status> QueryRun::AttemptStep(txn::GraphTransaction& transaction) {
+  co_return (co_await Attempt(transaction)).status();
+}
+
 txn::AsyncOr<txn::RunOutcome> QueryRun::RunStep() {
-  const absl::Status status = (co_await Attempt(*hooks_.open)).status();
+  statement::TransactionSteps& steps = *hooks_.open;
+  if (steps.contended()) {
+    hooks_.images = nullptr;  // it has to know what it reads
+    held_bytes_max_ = kHeldBacklogs * hooks_.tuning.result_backlog_bytes;
+  }
+  const Random random = hooks_.random;
+  txn::InteractiveStep step;
+  step.run = [this, &random](txn::GraphTransaction& transaction) {
+    hooks_.random = random;
+    return AttemptStep(transaction);
+  };
+  step.may_repeat = [this] { return !results_.sent_any() && !plan_->is_system(); };
+  const absl::Status status = co_await steps.Run(std::move(step));
   GRAPHDB_CO_RETURN_IF_ERROR(discarded_ ? statement_.stopped() : status);
+  RecordStep(random);
   co_return txn::RunOutcome();
+}
+
+void QueryRun::RecordStep(Random random) {
+  statement::TransactionSteps& steps = *hooks_.open;
+  const bool repeatable = !discarded_ && !results_.sent_any() && !plan_->is_system() &&
+                          !plan_->reads_files() && !plan_->profile() && !plan_->explain() &&
+                          !on_system_database_;
+  if (!repeatable || !steps.HasRoomFor(request_bytes_ + results_.buffered_bytes())) {
+    return steps.ForbidReplay();
+  }
+  auto again = [plan = plan_, parameters = std::move(parameters_), manager = manager_, random,
+                &tuning = hooks_.tuning, unix_ms = hooks_.unix_ms, catalog = hooks_.catalog,
+                &steps](statement::Statement& host, txn::GraphTransaction& transaction) {
+    QueryHooks hooks{random, tuning, {}, {}};
+    hooks.unix_ms = unix_ms;
+    hooks.open = &steps;
+    hooks.catalog = catalog;
+    auto run = std::make_unique<QueryRun>(host, plan, std::move(hooks));
+    run->parameters_ = parameters;
+    run->manager_ = manager;
+    return Replay(std::move(run), transaction);
+  };
+  steps.Record(std::move(again), results_.Serialize(), request_bytes_);
+}
+
+txn::AsyncOr<std::string> QueryRun::Replay(std::unique_ptr<QueryRun> run,
+                                           txn::GraphTransaction& transaction) {
+  const absl::Status status = co_await run->AttemptStep(transaction);
+  (void)run->statement_.memory().Hold(statement::Reservation::Part::kResults, 0);
+  GRAPHDB_CO_RETURN_IF_ERROR(status);
+  if (run->results_.buffered_bytes() > statement::kReplayBytesMax()) {
+    co_return absl::AbortedError("the result has grown");
+  }
+  co_return run->results_.Serialize();
 }
 
 txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,

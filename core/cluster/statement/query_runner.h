@@ -4,8 +4,8 @@
 //   1. A statement that writes sends rows only after it has committed. Its whole answer is stored
 //      with the commit, so that a retry (rule T7) receives the same.
 //   2. A read sends rows while it runs. Once it has sent any, it is not run again.
-//      The same holds for a step of an open transaction and for CALL { } IN TRANSACTIONS, which
-//      are never run again.
+//      The same holds for a step of an open transaction, except for a replay, which sends nothing
+//      (rule T11). CALL { } IN TRANSACTIONS is never run again.
 //   3. An error is always in the last response, so a client never takes a part for the whole.
 //
 // The task starts and ends on the deterministic thread, and moves to workers in between.
@@ -15,9 +15,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/tuning.h"
-#include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/image_choice.h"
 #include "core/cluster/statement/statement.h"
+#include "core/cluster/statement/transaction_steps.h"
 #include "core/cypher/api/query.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
@@ -35,12 +35,11 @@ struct QueryHooks {
   env::CsvFiles* csv_files = nullptr;
   int64_t unix_ms = 0;  // when the statement began
   // If set, the statement is a step of this transaction and commits nothing.
-  txn::GraphTransaction* open = nullptr;
+  statement::TransactionSteps* open = nullptr;
   std::unique_ptr<const cypher::ServerInfo> server = nullptr;  // may be null
   // Set if the statement may read an image of the graph instead of the shards.
   statement::ImageCache* images = nullptr;
   statement::PlanForImage plan_for_image = nullptr;
-  statement::DeferredReads* deferred = nullptr;             // of `open`
   std::shared_ptr<const graph::Catalog> catalog = nullptr;  // for the statements of procedures
 };
 

@@ -45,6 +45,7 @@ class ResultStream final : public cypher::RowSink {
 
   // Whether it holds enough rows to be worth sending before the statement has ended.
   bool full() const { return pieces_.size() > 1 && buffered_ >= tuning_.result_backlog_bytes; }
+  size_t buffered_bytes() const { return buffered_; }
   bool sent_any() const { return sent_any_; }
   // Sends all complete responses. Fails if the statement is stopped.
   Task<absl::Status> Flush();

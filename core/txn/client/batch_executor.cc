@@ -485,7 +485,8 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
 }
 
 Task<v1::ClientResponse> ExecuteBatchStep(GraphTransaction& transaction,
-                                          const TransactionLimits& limits, v1::BatchRequest batch) {
+                                          const TransactionLimits& limits,
+                                          const v1::BatchRequest& batch) {
   Attempted attempted;
   absl::Status status = TooManyOps();
   if (batch.ops_size() <= kBatchOpsMax) {

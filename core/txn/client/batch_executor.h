@@ -33,9 +33,10 @@ Task<v1::ClientResponse> ExecuteBatch(
     std::function<bool()> awaited = [] { return true; },
     std::shared_ptr<RunControl> control = nullptr);
 
-// The same as a step of a transaction that the caller commits.
+// The same as a step of a transaction that the caller commits. `batch` outlives the task.
 Task<v1::ClientResponse> ExecuteBatchStep(GraphTransaction& transaction,
-                                          const TransactionLimits& limits, v1::BatchRequest batch);
+                                          const TransactionLimits& limits,
+                                          const v1::BatchRequest& batch);
 
 // The error a client sees for a status of this package.
 v1::ErrorInfo ToErrorInfo(const absl::Status& status);

@@ -88,24 +88,23 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
 // The commit copies the buffer and the read set, so they count twice.
 size_t DistributedTransaction::MemoryBytes() const {
   constexpr size_t kEntryBytes = 128;
-  const size_t entries = writes_.size() + read_keys_.size() + read_ranges_.size();
   const size_t hashes = searcher_ != nullptr ? searcher_->hash_bytes() : 0;
-  return 2 * (write_bytes_ + entries * kEntryBytes + hashes);
+  return 2 * (write_bytes_ + items() * kEntryBytes + hashes);
 }
 
 Footprints DistributedTransaction::TakeFootprints() {
-  if (!footprints_.empty()) return std::move(footprints_);
+  if (!footprints_.empty()) return std::exchange(footprints_, {});
   const shard::ShardMap& map = manager_.client().map();
   footprints_.AddFilters(map, ReadFilters());
   for (const auto& [begin, end] : read_ranges_) footprints_.AddRange(map, begin, end);
   for (const std::string& key : read_keys_) footprints_.AddRead(map, key);
   for (const auto& [key, write] : writes_) footprints_.AddWrite(map, key, !write.value.has_value());
-  return std::move(footprints_);
+  return std::exchange(footprints_, {});
 }
 
 absl::Status DistributedTransaction::NoteRead(std::string key) {
   if (read_only_) return absl::OkStatus();
-  read_keys_.insert(std::move(key));
+  AddReadKey(std::move(key));
   const size_t limit = LimitOf(manager_.limits().read_keys_max, kOneEntryReadKeys);
   if (read_keys_.size() - unique_reads_ > limit) return Limit("txn.read_keys_max", limit);
   return absl::OkStatus();
@@ -113,8 +112,11 @@ absl::Status DistributedTransaction::NoteRead(std::string key) {
 
 absl::Status DistributedTransaction::NoteRange(KeyRange range) {
   if (read_only_) return absl::OkStatus();
-  std::string& end = read_ranges_[std::move(range.begin)];
-  end = std::max(end, range.end);
+  const auto entry = read_ranges_.try_emplace(std::move(range.begin)).first;
+  if (entry->second < range.end) {
+    std::string before = std::exchange(entry->second, std::move(range.end));
+    if (savepoint_.has_value()) savepoint_->ranges.emplace_back(entry, std::move(before));
+  }
   const size_t limit = LimitOf(manager_.limits().read_ranges_max, kOneEntryReadRanges);
   return read_ranges_.size() <= limit ? absl::OkStatus() : Limit("txn.read_ranges_max", limit);
 }
@@ -126,6 +128,10 @@ absl::Status DistributedTransaction::Put(std::string key, std::optional<std::str
   const TransactionLimits& limits = manager_.limits();
   const auto [entry, fresh] = writes_.try_emplace(std::move(key));
   Buffered& buffered = entry->second;
+  if (savepoint_.has_value() && buffered.number <= savepoint_->last_write) {
+    savepoint_->writes.emplace_back(entry, fresh ? std::nullopt : std::optional(buffered));
+    savepoint_->updates += buffered.create || create ? 0 : 1;
+  }
   if (fresh) write_bytes_ += entry->first.size();
   write_bytes_ = write_bytes_ - SizeOf(buffered.value) + SizeOf(value);
   // Created and changed is still created: the check at commit must not be lost.

@@ -10,7 +10,8 @@
 // not be settled; may have committed).
 //
 // Invariants:
-//   1. A key is read at start_ts or from the buffer, never at another time.
+//   1. A key is read at start_ts or from the buffer. MoveTo raises start_ts only if all that was
+//      read is the same there (rule T11).
 //   2. What Commit sends is all that was touched (rule T1): keys and ranges
 //      read, keys written.
 //   3. A relationship is written as three keys, or none: out, in, by id (T8).
@@ -32,6 +33,7 @@
 #include "core/env/task.h"
 #include "core/storage/key_less.h"
 #include "core/storage/keys.h"
+#include "core/txn/client/drawn_ids.h"
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/read_cache.h"
 #include "core/txn/client/reservation.h"
@@ -129,7 +131,7 @@ class DistributedTransaction final : public GraphTransaction {
   void SetSpareTimestamps(uint32_t spares) { spare_timestamps_ = spares; }
   // Rule T10. After this call it keeps what TakeFootprints needs. 0 stands for its start_ts.
   void SetPriority(uint64_t priority) { priority_ = priority; }
-  // What it has touched. Call it once, before Discard.
+  // What it has touched. Call it before Discard, and at most once after Commit.
   Footprints TakeFootprints();
   // Before Commit, if it has writes.
   const std::string& first_written_key() const { return writes_.begin()->first; }
@@ -138,12 +140,47 @@ class DistributedTransaction final : public GraphTransaction {
   Task<bool> Discard();
   // After Commit.
   const CommitDecision& decision() const { return decision_; }
+  // The keys and ranges that it has touched.
+  size_t items() const { return writes_.size() + read_keys_.size() + read_ranges_.size(); }
+
+  // distributed_transaction_steps.cc. A *step* is what the transaction has done since the
+  // savepoint. There is none during Commit.
+  void SetSavepoint();
+  void ReleaseSavepoint() { savepoint_.reset(); }
+  size_t updates_of_step() const { return savepoint_->updates; }
+  // Some of the existing keys that the step writes, and the unique keys that it has found free.
+  std::vector<std::string> KeysOfStep();
+  Footprints FootprintsOfStep();
+  // Takes back its reads and writes, in bounded steps, and releases the savepoint.
+  Task<bool> UndoStep();
+  // Takes a later start_ts. Returns false, without a change, unless the shards confirm that all it
+  // has touched is the same there.
+  Task<bool> MoveTo(TimestampBlock block);
+  // New elements get the ids that they had in `earlier`, which must never commit if this one does.
+  void ReuseIdsOf(const DistributedTransaction& earlier);
 
  private:
   struct Buffered {
     std::optional<std::string> value;  // unset: deleted
     bool create = false;
     uint64_t number = 0;  // of the last write of the key, in the order of the writes
+  };
+  using Writes = std::map<std::string, Buffered, storage::KeyLess>;
+  using Ranges = std::map<std::string, std::string>;  // begin -> the farthest end
+  struct Savepoint {
+    // As they were.
+    uint64_t last_write = 0;
+    size_t write_bytes = 0;
+    size_t chosen_keys = 0;
+    size_t unique_reads = 0;
+    size_t node_ids = 0;
+    size_t relationship_ids = 0;
+    // What the step has added or changed, with what was there before.
+    std::vector<std::pair<Writes::iterator, std::optional<Buffered>>> writes = {};
+    std::vector<std::pair<Ranges::iterator, std::string>> ranges = {};
+    std::vector<std::set<std::string>::iterator> keys = {};
+    std::vector<std::string> nodes = {};  // the keys of the first nodes that it has read
+    size_t updates = 0;                   // writes that create nothing
   };
   using KeyValues = LookupMap<std::string, std::string>;
   // A range of edges on its way through pages.
@@ -235,9 +272,17 @@ class DistributedTransaction final : public GraphTransaction {
   absl::Status ClaimKey(const v1::KeySet& set, std::string key, const graph::Node& node,
                         bool relies);
   void PutUniqueKey(std::string key, std::optional<std::string> value, bool create);
+  std::string DescribeConflict() const;
   // After VERDICT_KEY_TAKEN: the violation, or a conflict if there is none.
   Task<absl::Status> ExplainTakenKey();
   Task<absl::Status> DescribeHolder(std::string key, ElementId claimant, ElementId holder);
+
+  // distributed_transaction_steps.cc
+  void NoteSeen(const std::string& key);
+  // Returns whether the key is new.
+  bool AddReadKey(std::string key);
+  std::vector<std::pair<ShardId, v1::ShardRequest>> RefreshRequests(Timestamp to) const;
+  Task<bool> IsUnchangedAt(Timestamp to);
 
   absl::Status NoteRead(std::string key);
   absl::Status NoteRange(storage::KeyRange range);
@@ -265,12 +310,15 @@ class DistributedTransaction final : public GraphTransaction {
   v1::TxnId identity_;
   const bool read_only_;
   const Instant begun_;
-  std::map<std::string, Buffered, storage::KeyLess> writes_;
+  Writes writes_;
   size_t write_bytes_ = 0;  // of what is in writes_
   uint64_t last_write_ = 0;
   std::vector<std::string> chosen_keys_;  // of nodes whose ids the cluster chose
   std::set<std::string> read_keys_;
-  std::map<std::string, std::string> read_ranges_;  // begin -> the farthest end
+  Ranges read_ranges_;
+  std::optional<Savepoint> savepoint_;
+  DrawnIds node_ids_;
+  DrawnIds relationship_ids_;
   ReadCache cache_;
   std::shared_ptr<ElementSearcher> searcher_;  // null until the first search
   std::optional<bool> shards_can_search_;

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/buggify.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
@@ -15,6 +17,7 @@
 #include "core/shard/index/version_reader.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/unique_keys.h"
+#include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/element_searcher.h"
@@ -104,7 +107,7 @@ AsyncOr<bool> DistributedTransaction::AddHolders(uint64_t generation, const Elem
   std::vector<ElementId> ids;
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!read_only_ && !GRAPHDB_MUTANT("rule-X7.validates-lookups")) {
-      unique_reads_ += read_keys_.insert(std::move(keys[i])).second ? 1 : 0;
+      unique_reads_ += AddReadKey(std::move(keys[i])) ? 1 : 0;
     }
     const std::optional<ElementId> id = shard::DecodeHolder(values[i].value_or(""));
     if (id.has_value() && !writes_.contains(storage::NodeKey(*id))) ids.push_back(*id);
@@ -324,6 +327,17 @@ AsyncOr<bool> DistributedTransaction::CheckConstraints() {
     co_await manager_.client().Sleep(Duration::Milliseconds(100));
   }
   co_return true;
+}
+
+std::string DistributedTransaction::DescribeConflict() const {
+  std::string text = absl::StrCat("conflict: ", decision_.message);
+  if (!shard::CheckKey(decision_.key).ok() || !storage::IsUniqueKey(decision_.key)) return text;
+  for (const v1::KeySet& set : schema_->key_sets()) {
+    if (set.generation() != shard::GenerationOfKey(decision_.key)) continue;
+    absl::StrAppend(&text, " of :", set.label(), " (`", absl::StrJoin(set.properties(), "`, `"),
+                    "`)");
+  }
+  return text;
 }
 
 // Reading the keys also tells the gateway if their set is void, so that the next attempt searches.

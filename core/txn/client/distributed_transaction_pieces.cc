@@ -48,11 +48,10 @@ bool DistributedTransaction::StepIsOver() {
 bool DistributedTransaction::NeedsPieces() const {
   if (!MayCut()) return false;
   const TransactionLimits& limits = manager_.limits();
-  const size_t items = writes_.size() + read_keys_.size() + read_ranges_.size();
   const size_t hashes = searcher_ != nullptr ? searcher_->hash_bytes() : 0;
   if (write_bytes_ + hashes > limits.piece_bytes) return true;
-  if (items <= limits.piece_keys) return false;
-  if (items > limits.one_shard_keys) return true;
+  if (items() <= limits.piece_keys) return false;
+  if (items() > limits.one_shard_keys) return true;
   // A commit on one shard leaves no intents, so one entry can hold more of it.
   const shard::ShardMap& map = manager_.client().map();
   if (map.shards().size() == 1) return false;
@@ -125,8 +124,7 @@ Task<std::vector<CommitPart>> DistributedTransaction::PartsInPieces(size_t* home
   identity_.set_home_slot(home_slot.value());
   const TransactionLimits& limits = manager_.limits();
   const shard::ShardMap& map = manager_.client().map();
-  const size_t items = writes_.size() + read_keys_.size() + read_ranges_.size();
-  PieceCutter cutter(map, KeysPerPiece(limits, items, map.shards().size()), limits.piece_bytes,
+  PieceCutter cutter(map, KeysPerPiece(limits, items(), map.shards().size()), limits.piece_bytes,
                      CommonFields());
   const std::vector<v1::NodeFilter> filters = ReadFilters();
   cutter.AddFilters(filters);
@@ -140,7 +138,7 @@ Task<std::vector<CommitPart>> DistributedTransaction::PartsInPieces(size_t* home
 
 Task<bool> DistributedTransaction::Discard() {
   const size_t step = manager_.limits().piece_keys;
-  while (writes_.size() + read_keys_.size() + read_ranges_.size() > step) {
+  while (items() > step) {
     if (!writes_.empty()) writes_.erase(writes_.begin());
     if (!read_keys_.empty()) read_keys_.erase(read_keys_.begin());
     if (!read_ranges_.empty()) read_ranges_.erase(read_ranges_.begin());

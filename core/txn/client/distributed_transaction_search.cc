@@ -40,6 +40,7 @@ ElementSearcher& DistributedTransaction::Searcher() {
   };
   options.seen = [this](const std::string& key, const std::string& record) {
     if (!read_only_) cache_.AddKey(key, &record);
+    NoteSeen(key);
   };
   searcher_ = std::make_shared<ElementSearcher>(manager_.client(), std::move(options));
   const std::string end = storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}).end;

@@ -44,8 +44,12 @@ absl::Status Validate(const graph::Relationship& relationship, ShardClient& clie
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
   while (node.id.value() == 0) {
-    const absl::StatusOr<uint64_t> id = co_await ChooseNodeId(node);
-    if (!id.ok()) co_return id.status();
+    absl::StatusOr<uint64_t> id = node_ids_.Reuse();
+    if (*id == 0) {
+      id = co_await ChooseNodeId(node);
+      if (!id.ok()) co_return id.status();
+      node_ids_.Add(*id);
+    }
     // A client may have given this id to a node that the transaction has already written.
     if (writes_.contains(storage::NodeKey(ElementId(*id)))) continue;
     node.id = ElementId(*id);
@@ -67,6 +71,8 @@ AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
 
 AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
     graph::Relationship relationship) {
+  if (relationship.id.value() == 0) relationship.id = RelationshipId(relationship_ids_.Reuse());
+  const bool draws = relationship.id.value() == 0;
   const Slot slot = storage::SlotOf(relationship.start);
   // About every second counter gives an id that may be used (core/storage/slots.h).
   while (relationship.id.value() == 0) {
@@ -75,6 +81,7 @@ AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
     const uint64_t id = storage::UnmixToId(slot, *counter);
     if (storage::IsPlacedId(id)) relationship.id = RelationshipId(id);
   }
+  if (draws) relationship_ids_.Add(relationship.id.value());
   const absl::Status sound = Validate(relationship, manager_.client());
   if (!sound.ok()) co_return sound;
   const graph::RelationshipEnds ends{relationship.type, relationship.start, relationship.end};
@@ -217,6 +224,7 @@ Task<absl::Status> DistributedTransaction::CheckChosenIds() {
   if (found.empty()) co_return absl::OkStatus();
   GRAPHDB_COVER("txn.chosen_id_taken");
   manager_.ids().DropBlock();
+  node_ids_ = DrawnIds();
   co_return absl::AbortedError("an id that the cluster chose is in use by name");
 }
 
@@ -287,7 +295,7 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
       co_return TooOld();
     case CommitState::kRefused:
     case CommitState::kConflict:
-      co_return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
+      co_return absl::AbortedError(DescribeConflict());
     case CommitState::kKeyTaken:
     case CommitState::kConstraint:
       GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckChosenIds());

@@ -82,18 +82,38 @@ v1::NodeFilter FilterOf(const ElementSearch& search) {
 }
 
 void ElementSearcher::Remember(const ElementSearch& search) {
-  Searched& searched = searched_[{search.relationships, search.label, search.properties}];
+  Searched& searched = recent_[{search.relationships, search.label, search.properties}];
   if (search.values != nullptr && options_.hashes_max > 0) {
     for (const graph::ExactValue& value : *search.values) {
       hashes_ += searched.hashes.insert(shard::HashOfIndexKey(value.range.begin)).second ? 1 : 0;
     }
     return;
   }
-  searched.ranges.insert(searched.ranges.end(), search.ranges.begin(), search.ranges.end());
-  if (searched.ranges.size() > 2 * searched.normalized + kFilterBytesMax() / 16) {
-    searched.ranges = Coarsen(std::move(searched.ranges), kFilterBytesMax());
-    searched.normalized = searched.ranges.size();
+  AddRanges(search.ranges, &searched);
+}
+
+void ElementSearcher::AddRanges(const std::vector<graph::IndexRange>& ranges, Searched* searched) {
+  searched->ranges.insert(searched->ranges.end(), ranges.begin(), ranges.end());
+  if (searched->ranges.size() > 2 * searched->normalized + kFilterBytesMax() / 16) {
+    searched->ranges = Coarsen(std::move(searched->ranges), kFilterBytesMax());
+    searched->normalized = searched->ranges.size();
   }
+}
+
+void ElementSearcher::KeepRecent() {
+  kept_.merge(recent_);  // leaves the subjects that both have
+  for (auto& [what, recent] : recent_) {
+    Searched& kept = kept_[what];
+    if (kept.hashes.size() < recent.hashes.size()) kept.hashes.swap(recent.hashes);
+    for (const uint64_t hash : recent.hashes) hashes_ -= kept.hashes.insert(hash).second ? 0 : 1;
+    AddRanges(recent.ranges, &kept);
+  }
+  recent_.clear();
+}
+
+void ElementSearcher::ForgetRecent() {
+  for (const auto& [what, recent] : recent_) hashes_ -= recent.hashes.size();
+  recent_.clear();
 }
 
 v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_page) {
@@ -109,13 +129,19 @@ v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_p
 }
 
 std::vector<v1::NodeFilter> ElementSearcher::Filters() const {
+  std::vector<v1::NodeFilter> filters = FiltersOf(kept_);
+  for (v1::NodeFilter& filter : FiltersOf(recent_)) filters.push_back(std::move(filter));
+  return filters;
+}
+
+std::vector<v1::NodeFilter> ElementSearcher::FiltersOf(const Searches& searches) const {
   std::vector<v1::NodeFilter> filters;
-  for (const auto& [what, searched] : searched_) {
+  for (const auto& [what, searched] : searches) {
     ElementSearch all;
     std::tie(all.relationships, all.label, all.properties) = what;
     const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
                                  ? kTinyFilterBytes
-                                 : kFilterBytesMax() / searched_.size();
+                                 : kFilterBytesMax() / (kept_.size() + recent_.size());
     const v1::NodeFilter bare = FilterOf(all);
     all.ranges = Coarsen(searched.ranges, bytes_max);
     if (searched.hashes.empty() || !all.ranges.empty()) filters.push_back(FilterOf(all));

@@ -56,7 +56,12 @@ class ElementSearcher {
   void Remember(const ElementSearch& search);
   // What has been searched. Very many ranges are widened, but values never are.
   std::vector<v1::NodeFilter> Filters() const;
-  bool has_filters() const { return !searched_.empty(); }
+  // Searches are *recent* until KeepRecent, so that those of one statement can be taken back.
+  std::vector<v1::NodeFilter> RecentFilters() const { return FiltersOf(recent_); }
+  void KeepRecent();
+  void ForgetRecent();
+  void SetReadTimestamp(Timestamp ts) { options_.read.set_read_ts(ts.value()); }
+  bool has_filters() const { return !kept_.empty() || !recent_.empty(); }
   size_t hash_bytes() const { return hashes_ * sizeof(uint64_t); }
 
  private:
@@ -66,6 +71,10 @@ class ElementSearcher {
     absl::btree_set<uint64_t> hashes;
   };
 
+  using Searches = std::map<SearchSubject, Searched>;
+
+  static void AddRanges(const std::vector<graph::IndexRange>& ranges, Searched* searched);
+  std::vector<v1::NodeFilter> FiltersOf(const Searches& searches) const;
   AsyncOr<bool> IndexOwn(const v1::NodeFilter& filter);
   v1::ReadRequest Begin(const ElementSearch& search, bool first_page);
   absl::StatusOr<PartCursors> CursorsOf(const std::optional<std::string>& cursor) const;
@@ -74,10 +83,11 @@ class ElementSearcher {
   AsyncOr<ElementPage> FindInOrder(v1::ReadRequest read, std::string from);
 
   ShardClient& client_;
-  const Options options_;
+  Options options_;
   OwnElements own_;
-  std::map<SearchSubject, Searched> searched_;
-  size_t hashes_ = 0;  // in searched_
+  Searches kept_;
+  Searches recent_;
+  size_t hashes_ = 0;  // in both
 };
 
 }  // namespace graphdb::txn

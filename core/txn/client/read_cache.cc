@@ -49,4 +49,11 @@ void ReadCache::AddPage(const PageRequest& asked, v1::ReadRangeResult result) {
   if (pages_.Insert(std::string(asked.begin), std::move(page))) held_bytes_ += bytes;
 }
 
+void ReadCache::Clear() {
+  keys_.Clear();
+  pages_.Clear();
+  held_bytes_ = 0;
+  given_bytes_ = 0;
+}
+
 }  // namespace graphdb::txn

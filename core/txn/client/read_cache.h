@@ -1,4 +1,4 @@
-// ReadCache: what the shards have answered one transaction. Its snapshot never changes, so the
+// ReadCache: what the shards have answered one transaction. A snapshot never changes, so the
 // inner side of a join, or a node that many paths lead to, is asked for once.
 //
 //   if (const v1::ReadRangeResult* page = cache.FindPage(asked)) ...
@@ -46,6 +46,8 @@ class ReadCache {
   // Nothing is kept where there is no room. `value` is null where there is no such key.
   void AddKey(const std::string& key, const std::string* value);
   void AddPage(const PageRequest& asked, v1::ReadRangeResult result);
+  // For a transaction that has moved to another snapshot.
+  void Clear();
 
  private:
   struct Page {

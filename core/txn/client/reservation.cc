@@ -64,47 +64,61 @@ void Footprints::AddRead(const shard::ShardMap& map, const std::string& key) {
   if (part != nullptr) part->add_read_keys(key);
 }
 
-void Footprints::AddWrite(const shard::ShardMap& map, const std::string& key, bool tombstone) {
+v1::TxnWrite* Footprints::AddWrite(const shard::ShardMap& map, const std::string& key,
+                                   bool tombstone) {
   v1::TxnPart* const part = PartWithRoom(ShardOfKey(map, key), key.size());
-  if (part == nullptr) return;
+  if (part == nullptr) return nullptr;
   v1::TxnWrite* const write = part->add_writes();
   write->set_key(key);
   write->set_tombstone(tombstone);
+  return write;
 }
 
-Reservation::Reservation(ShardClient& client, uint64_t priority, Contention& contention)
-    : client_(client), contention_(contention), lease_(std::make_shared<Lease>()) {
-  lease_->priority = priority;
+Lease::Lease(ShardClient& client, uint64_t priority)
+    : client_(client), state_(std::make_shared<State>()) {
+  state_->priority = priority;
 }
 
-void Reservation::Tell(ShardClient& client, const Lease& lease, v1::Reserve::Action action) {
-  for (const ShardId shard : lease.shards) {
-    Spawn(client.Send(shard, RequestOf(lease.priority, action)),
-          [](const absl::StatusOr<v1::ShardResponse>&) {});
+void Lease::Add(ShardId shard) {
+  if (state_->shards.empty()) Spawn(KeepRenewing(client_, state_), [](bool) {});
+  state_->shards.insert(shard);
+}
+
+void Lease::Release(uint64_t number) {
+  state_->ended = true;
+  if (!GRAPHDB_MUTANT("rule-T10.releases")) Tell(client_, *state_, v1::Reserve::RELEASE, number);
+}
+
+void Lease::Tell(ShardClient& client, const State& state, v1::Reserve::Action action,
+                 uint64_t number) {
+  v1::ShardRequest request = RequestOf(state.priority, action);
+  request.mutable_reserve()->set_number(number);
+  for (const ShardId shard : state.shards) {
+    Spawn(client.Send(shard, request), [](const absl::StatusOr<v1::ShardResponse>&) {});
   }
 }
 
-Task<bool> Reservation::KeepRenewing(ShardClient& client, std::shared_ptr<const Lease> lease) {
-  for (co_await client.Sleep(kRenewPeriod); !lease->ended; co_await client.Sleep(kRenewPeriod)) {
-    if (!GRAPHDB_MUTANT("rule-T10.renews")) Tell(client, *lease, v1::Reserve::RENEW);
+Task<bool> Lease::KeepRenewing(ShardClient& client, std::shared_ptr<const State> state) {
+  for (co_await client.Sleep(kRenewPeriod); !state->ended; co_await client.Sleep(kRenewPeriod)) {
+    if (!GRAPHDB_MUTANT("rule-T10.renews")) Tell(client, *state, v1::Reserve::RENEW, 0);
   }
   co_return true;
 }
 
 Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_up) {
   GRAPHDB_COVER("txn.reserves");
-  if (++takes_ == 1) Spawn(KeepRenewing(client_, lease_), [](bool) {});
+  ++takes_;
   std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
   std::vector<ShardId> asked;
   for (auto& [shard, footprint] : footprints.shards()) {
-    v1::ShardRequest request = RequestOf(lease_->priority, v1::Reserve::TAKE);
+    v1::ShardRequest request = RequestOf(lease_.priority(), v1::Reserve::TAKE);
     v1::Reserve* const reserve = request.mutable_reserve();
     reserve->set_owner(contention_.name.empty() ? "an internal transaction" : contention_.name);
     reserve->set_everything(footprint.truncated && takes_ > kPartialTakesMax);
     *reserve->mutable_footprint() = std::move(footprint.part);
     requests.emplace_back(shard, std::move(request));
     asked.push_back(shard);
-    lease_->shards.insert(shard);
+    lease_.Add(shard);
   }
   while (!asked.empty() && !gives_up()) {
     const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
@@ -114,16 +128,11 @@ Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_
       if (!answers[i].ok() || answers[i]->reserve().blocked_by().empty()) continue;
       contention_.blocked_by = answers[i]->reserve().blocked_by();
       contention_.resource = answers[i]->reserve().resource();
-      requests.emplace_back(shards[i], RequestOf(lease_->priority, v1::Reserve::WAIT));
+      requests.emplace_back(shards[i], RequestOf(lease_.priority(), v1::Reserve::WAIT));
       asked.push_back(shards[i]);
     }
   }
   co_return asked.empty();
-}
-
-void Reservation::Release() {
-  lease_->ended = true;
-  if (!GRAPHDB_MUTANT("rule-T10.releases")) Tell(client_, *lease_, v1::Reserve::RELEASE);
 }
 
 }  // namespace graphdb::txn

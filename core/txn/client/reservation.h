@@ -25,6 +25,9 @@ namespace graphdb::txn {
 // What an attempt touched, without values. It keeps a bounded amount for each shard.
 class Footprints {
  public:
+  // An explicit transaction reserves at most about this many keys and ranges.
+  static constexpr size_t kItemsMax = 100'000;
+
   struct OfShard {
     v1::TxnPart part;
     size_t bytes = 0;
@@ -34,7 +37,8 @@ class Footprints {
   void AddFilters(const shard::ShardMap& map, const std::vector<v1::NodeFilter>& filters);
   void AddRange(const shard::ShardMap& map, const std::string& begin, const std::string& end);
   void AddRead(const shard::ShardMap& map, const std::string& key);
-  void AddWrite(const shard::ShardMap& map, const std::string& key, bool tombstone);
+  // Null if the shard has no room for it.
+  v1::TxnWrite* AddWrite(const shard::ShardMap& map, const std::string& key, bool tombstone);
 
   bool empty() const { return shards_.empty(); }
   std::map<ShardId, OfShard>& shards() { return shards_; }
@@ -46,31 +50,48 @@ class Footprints {
   std::map<ShardId, OfShard> shards_;
 };
 
-class Reservation {
+// Renews the reservations of one priority for as long as it exists.
+class Lease {
  public:
-  // `contention` is that of the request, and outlives the object.
-  Reservation(ShardClient& client, uint64_t priority, Contention& contention);
-  ~Reservation() { lease_->ended = true; }
-  Reservation(const Reservation&) = delete;
-  Reservation& operator=(const Reservation&) = delete;
+  Lease(ShardClient& client, uint64_t priority);
+  ~Lease() { state_->ended = true; }
+  Lease(const Lease&) = delete;
+  Lease& operator=(const Lease&) = delete;
 
-  // Returns true when it is the request's turn, or false once `gives_up`, which is polled, says so.
-  Task<bool> Take(Footprints footprints, std::function<bool()> gives_up);
-  void Release();
+  uint64_t priority() const { return state_->priority; }
+  void Add(ShardId shard);
+  // `number` is as in v1::Reserve.
+  void Release(uint64_t number);
 
  private:
-  struct Lease {
+  struct State {
     uint64_t priority = 0;
     std::set<ShardId> shards;
     bool ended = false;
   };
 
-  static void Tell(ShardClient& client, const Lease& lease, v1::Reserve::Action action);
-  static Task<bool> KeepRenewing(ShardClient& client, std::shared_ptr<const Lease> lease);
+  static void Tell(ShardClient& client, const State& state, v1::Reserve::Action action,
+                   uint64_t number);
+  static Task<bool> KeepRenewing(ShardClient& client, std::shared_ptr<const State> state);
 
   ShardClient& client_;
+  const std::shared_ptr<State> state_;
+};
+
+class Reservation {
+ public:
+  // `contention` is that of the request, and outlives the object.
+  Reservation(ShardClient& client, uint64_t priority, Contention& contention)
+      : client_(client), contention_(contention), lease_(client, priority) {}
+
+  // Returns true when it is the request's turn, or false once `gives_up`, which is polled, says so.
+  Task<bool> Take(Footprints footprints, std::function<bool()> gives_up);
+  void Release() { lease_.Release(0); }
+
+ private:
+  ShardClient& client_;
   Contention& contention_;
-  const std::shared_ptr<Lease> lease_;
+  Lease lease_;
   uint32_t takes_ = 0;
 };
 

@@ -8,9 +8,11 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/txn/client/conflict_queue.h"
 #include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/interactive_transaction.h"
 #include "core/txn/client/moved.h"
 #include "core/txn/client/reservation.h"
 
@@ -134,15 +136,47 @@ Duration TransactionManager::Backoff(uint32_t attempt) {
   return base + random_.UniformDuration(base);
 }
 
-AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
+void TransactionManager::NoteCommit(Duration took) { running_->NoteCommit(took); }
+
+AsyncOr<TimestampBlock> TransactionManager::TakeStart(bool may_write) {
+  const bool takes_spares = may_write && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
+  const absl::StatusOr<TimestampBlock> block = co_await client_.GetTimestampBlock(
+      takes_spares ? static_cast<uint32_t>(kSpareTimestamps()) : 0);
+  if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+  co_return block;
+}
+
+absl::StatusOr<v1::TxnId> TransactionManager::IdentityOf(const RunRequest& request) {
   // What commits nothing can't happen twice: it needs no number of its client.
   const bool own = request.session == 0 || request.read_only;
   v1::TxnId identity;
   identity.set_session(own ? own_session_ : request.session);
   identity.set_sequence(own ? ++own_sequence_ : request.sequence);
   if (identity.sequence() == 0) {
-    co_return absl::InvalidArgumentError("sequence: 0, expected the number of a write request");
+    return absl::InvalidArgumentError("sequence: 0, expected the number of a write request");
   }
+  return identity;
+}
+
+// Keeping the first start_ts alive also protects the later ones to which the transaction may move.
+AsyncOr<RunOutcome> TransactionManager::RunInteractive(RunRequest request, InteractiveBody body) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::TxnId identity, IdentityOf(request));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TimestampBlock start, co_await TakeStart(/*may_write=*/true));
+  ++running_->transactions;
+  running_->writers.emplace(start.first.value(), client_.Now());
+  InteractiveTransaction txn(*this, std::move(identity), start, request.control);
+  const absl::Status status = co_await body(txn);
+  absl::StatusOr<RunOutcome> outcome = RunOutcome();
+  if (!status.ok()) outcome = status;
+  if (status.ok()) outcome = co_await txn.Commit();
+  running_->writers.erase(start.first.value());
+  co_await txn.End();
+  --running_->transactions;
+  co_return outcome;
+}
+
+AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::TxnId identity, IdentityOf(request));
   if (request.read_at != Timestamp()) {
     if (!request.read_only) co_return absl::InvalidArgumentError("routing.read_at is for reads");
     identity.set_start_ts(request.read_at.value());
@@ -153,7 +187,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
     identity.set_start_ts(request.past.value());
     co_return co_await ReadAt(std::move(identity), std::move(body), /*copied=*/false);
   }
-  const bool fence = request.retry && !own;
+  const bool fence = request.retry && request.session != 0 && !request.read_only;
   if (!fence || GRAPHDB_MUTANT("rule-T7.fence-first")) {
     co_return co_await RunAttempts(std::move(identity), std::move(request), std::move(body));
   }
@@ -323,10 +357,8 @@ AsyncOr<RunOutcome> TransactionManager::ReadAt(v1::TxnId identity, Body body, bo
 }
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
-  const bool takes_spares = !attempts->read_only && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
-  const absl::StatusOr<TimestampBlock> block = co_await client_.GetTimestampBlock(
-      takes_spares ? static_cast<uint32_t>(kSpareTimestamps()) : 0);
-  if (!block.ok()) co_return absl::UnavailableError(block.status().message());
+  const absl::StatusOr<TimestampBlock> block = co_await TakeStart(!attempts->read_only);
+  if (!block.ok()) co_return block.status();
   const uint64_t start = block->first.value();
   identity.set_start_ts(start);
   if (GRAPHDB_MUTANT("rule-T7.first-attempt-is-oldest") && identity.attempt_ts() == 0) {

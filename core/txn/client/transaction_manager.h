@@ -29,6 +29,7 @@
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/txn/client/contention.h"
+#include "core/txn/client/contention_history.h"
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/id_allocator.h"
 #include "core/txn/client/shard_client.h"
@@ -37,6 +38,7 @@
 namespace graphdb::txn {
 
 class DistributedTransaction;
+class InteractiveTransaction;
 
 // Named limits. What exceeds one is refused with kResourceExhausted and its name.
 struct TransactionLimits {
@@ -112,6 +114,11 @@ class TransactionManager {
 
   AsyncOr<RunOutcome> Run(RunRequest request, Body body);
 
+  // Runs an explicit transaction that may write, and commits it if `body` returns OK. The request
+  // has a control, and is neither a retry nor a read of the past.
+  using InteractiveBody = std::function<Task<absl::Status>(InteractiveTransaction& txn)>;
+  AsyncOr<RunOutcome> RunInteractive(RunRequest request, InteractiveBody body);
+
   // A transaction by itself, for reads or for callers with their own retry loop.
   AsyncOr<std::unique_ptr<DistributedTransaction>> Begin();
 
@@ -129,12 +136,19 @@ class TransactionManager {
   // The generations of unique keys for which a shard has answered with a blank (rule X7).
   std::set<uint64_t>& void_key_sets() { return void_key_sets_; }
   const ContentionStats& contention() const { return contention_; }
+  ContentionStats& contention() { return contention_; }
+  ContentionHistory& history() { return history_; }
+  // A start_ts, with spare timestamps if the transaction may write.
+  AsyncOr<TimestampBlock> TakeStart(bool may_write);
+  // Of a commit that was not cut into pieces, for txn.commit_reserve.
+  void NoteCommit(Duration took);
 
   ShardClient& client() { return client_; }
   const TransactionLimits& limits() const { return limits_; }
   const CommitOptions& commit_options() const { return commit_; }
 
  private:
+  absl::StatusOr<v1::TxnId> IdentityOf(const RunRequest& request);
   // What the fences said, taken together; `fence_ts` names the new attempt.
   AsyncOr<v1::FenceResponse> FenceEverywhere(RunRequest request, Timestamp fence_ts);
   struct Attempts;  // of one request
@@ -157,6 +171,7 @@ class TransactionManager {
   IdAllocator ids_;
   std::set<uint64_t> void_key_sets_;
   ContentionStats contention_;
+  ContentionHistory history_;
   std::unique_ptr<Running> running_;
 };
 

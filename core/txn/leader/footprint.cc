@@ -31,8 +31,8 @@ bool RecordMeets(const shard::NodeFilters& filters, const std::string& key,
 
 // A written element that one of `filters` finds before or after the write.
 std::optional<std::string> FindSearched(const shard::NodeFilters& filters,
-                                        const shard::Touched& touched,
-                                        const env::KvReader& reader) {
+                                        const shard::Touched& touched, const env::KvReader& reader,
+                                        bool guesses) {
   for (const bool relationships : {false, true}) {
     if (!shard::AnyIsFor(filters, relationships)) continue;
     const storage::KeyRange keys = shard::AllKeysOf(shard::TagOfElements(relationships));
@@ -40,11 +40,12 @@ std::optional<std::string> FindSearched(const shard::NodeFilters& filters,
     auto end = touched.FirstWriteFrom(keys.end);
     const bool many = static_cast<size_t>(end - write) > kTestedKeysMax();
     if (many) end = write + kTestedKeysMax();
+    const bool by_label = many && guesses;
     for (; write != end; ++write) {
       const std::string& key = (*write)->key();
-      if (RecordMeets(filters, key, (*write)->value(), many)) return DescribeForUsers(key);
+      if (RecordMeets(filters, key, (*write)->value(), by_label)) return DescribeForUsers(key);
       const auto stored = storage::NewestVersion(reader, key).value_or(std::nullopt);
-      if (stored.has_value() && RecordMeets(filters, key, stored->value, many))
+      if (stored.has_value() && RecordMeets(filters, key, stored->value, by_label))
         return DescribeForUsers(key);
     }
   }
@@ -53,10 +54,12 @@ std::optional<std::string> FindSearched(const shard::NodeFilters& filters,
 
 }  // namespace
 
-absl::StatusOr<Footprint> Footprint::Of(v1::TxnPart part, bool everything) {
+absl::StatusOr<Footprint> Footprint::Of(v1::Reserve* request) {
   Footprint footprint;
-  footprint.everything_ = everything;
-  footprint.part_ = std::make_unique<const v1::TxnPart>(std::move(part));
+  footprint.everything_ = request->everything();
+  // An explicit transaction also reserves before any conflict, and must not cause one by a guess.
+  footprint.guesses_ = request->number() == 0;
+  footprint.part_ = std::make_unique<const v1::TxnPart>(std::move(*request->mutable_footprint()));
   GRAPHDB_ASSIGN_OR_RETURN(footprint.touched_, shard::Touch(*footprint.part_));
   for (const storage::KeyRange& range : footprint.touched_.ranges) {
     footprint.ranges_.push_back({range.begin, range.end});
@@ -77,7 +80,7 @@ std::optional<std::string> Footprint::MeetsWrites(const Contender& other,
   for (const v1::TxnWrite* write : other.touched.writes) {
     if (Covers(write->key())) return DescribeForUsers(write->key());
   }
-  return FindSearched(part_->read_filters(), other.touched, reader);
+  return FindSearched(part_->read_filters(), other.touched, reader, guesses_);
 }
 
 std::optional<std::string> Footprint::MeetsReads(const Contender& other,
@@ -91,7 +94,7 @@ std::optional<std::string> Footprint::MeetsReads(const Contender& other,
       return DescribeForUsers((*first)->key());
     }
   }
-  return FindSearched(other.filters, touched_, reader);
+  return FindSearched(other.filters, touched_, reader, guesses_);
 }
 
 std::optional<std::string> Footprint::Meets(const Contender& other,

@@ -28,8 +28,8 @@ struct Contender {
 
 class Footprint {
  public:
-  // kInvalidArgument for a malformed part.
-  static absl::StatusOr<Footprint> Of(v1::TxnPart part, bool everything);
+  // Takes the footprint out of a TAKE. kInvalidArgument if it is malformed.
+  static absl::StatusOr<Footprint> Of(v1::Reserve* request);
 
   // If `other` could make the owner conflict, describes the data that both use.
   std::optional<std::string> Meets(const Contender& other, const env::KvReader& reader) const;
@@ -48,6 +48,7 @@ class Footprint {
   shard::Touched touched_;                 // points into `part_`
   std::vector<graph::IndexRange> ranges_;  // those of `touched_`, sorted and disjoint
   bool everything_ = false;
+  bool guesses_ = false;  // a search may meet many writes by their labels alone
 };
 
 }  // namespace graphdb::txn

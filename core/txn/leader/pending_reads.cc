@@ -10,13 +10,25 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
 #include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
+#include "core/txn/leader/changes.h"
 #include "core/txn/leader/read_answer.h"
 
 namespace graphdb::txn {
+namespace {
+
+absl::Status CheckSearches(const v1::ReadRequest& request) {
+  for (const v1::NodeFilter& filter : request.filters()) {
+    GRAPHDB_RETURN_IF_ERROR(shard::CheckFilter(filter));
+  }
+  return request.has_search() ? shard::CheckSearch(request.search()) : absl::OkStatus();
+}
+
+}  // namespace
 
 bool PendingReads::BelowReadFloor(const Read& read) const {
   return read.ts < replica_.state().read_floor && !GRAPHDB_MUTANT("rule-L5.too-old");
@@ -62,11 +74,12 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
     read.packed = request.ranges(0).packed();
   }
   if (!owned) return outbox_.Reply(id, v1::SHARD_STALE_EPOCH);
-  if (request.has_search()) {
-    const absl::Status sound = shard::CheckSearch(request.search());
-    if (!sound.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
-    read.search = request.search();
+  if (const absl::Status sound = CheckSearches(request); !sound.ok()) {
+    return outbox_.Reply(id, v1::SHARD_INVALID, std::string(sound.message()));
   }
+  if (request.has_search()) read.search = request.search();
+  read.unchanged_since = Timestamp(request.unchanged_since());
+  read.filters = request.filters();
   if (request.has_image()) read.image = request.image();
   read.counts.assign(request.counts().begin(), request.counts().end());
   read.keys.assign(request.keys().begin(), request.keys().end());
@@ -180,6 +193,14 @@ absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(Read& read) const
   }
   GRAPHDB_ASSIGN_OR_RETURN(std::set<Timestamp> blockers,
                            shard::BlockersOf(replica_.Intents(), read, read.ts));
+  if (!read.filters.empty()) {
+    const auto earlier = [&read](const v1::PreparedRecord& record) {
+      return shard::ConcernsRead(record, read.ts);
+    };
+    GRAPHDB_RETURN_IF_ERROR(
+        shard::AddMatchingWriter(replica_.Intents(), read.filters, earlier, &blockers));
+  }
+  if (read.unchanged_since != Timestamp()) return blockers;
   if (!blockers.empty() || !std::exchange(read.names_holders, false)) return blockers;
   GRAPHDB_ASSIGN_OR_RETURN(
       read.holders, shard::LocalHolders(replica_.engine(), replica_.state().slots, read, read.ts));
@@ -325,7 +346,21 @@ void PendingReads::ServeRead(uint64_t id, Read read) {
   const Timestamp ts =
       hides ? std::min(read.ts, Timestamp(replica_.state().import.visible_through())) : read.ts;
   newest_read_ = std::max(newest_read_, read.ts);
+  if (read.unchanged_since != Timestamp()) return ServeRefresh(id, std::move(read));
   AnswerRead(replica_, id, std::move(read), ts);
+}
+
+// Rule T11. A search is compared with the newest state from both timestamps, because a node may
+// have matched it only in between.
+void PendingReads::ServeRefresh(uint64_t id, Read read) {
+  absl::c_sort(read.keys);
+  const shard::Touched touched{std::move(read.keys), std::move(read.ranges), {}};
+  v1::ShardResponse response;
+  response.mutable_read()->set_unchanged(
+      read.void_sets.empty() &&
+      IsUnchanged(replica_, read.unchanged_since, touched, read.filters) &&
+      IsUnchanged(replica_, read.ts, {}, read.filters));
+  outbox_.Emit(shard_effect::Reply{id, std::move(response)});
 }
 
 }  // namespace graphdb::txn

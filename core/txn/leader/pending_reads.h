@@ -12,6 +12,7 @@
 #include <set>
 #include <vector>
 
+#include "core/shard/node_filter.h"
 #include "core/shard/stored_read.h"
 #include "core/txn/leader/local_replica.h"
 #include "core/txn/leader/pending_writes.h"
@@ -60,6 +61,8 @@ class PendingReads {
     bool copied = false;           // As in ReadRequest.
     uint32_t spares = 0;           // As in ReadRequest.
     Timestamp election_mark;       // As in ReadRequest.
+    Timestamp unchanged_since;     // As in ReadRequest.
+    shard::NodeFilters filters;    // As in ReadRequest.
     bool names_holders = false;    // It has unique keys, and `holders` is not filled in yet.
     bool confirmed = false;        // Its ReadIndex round is done.
     LogIndex index;                // The log must be applied up to here.
@@ -86,6 +89,7 @@ class PendingReads {
   void ServeCopiedRead(uint64_t id);
   void ServeImportRead(uint64_t id, const Read& read, uint64_t token);
   void ServeRead(uint64_t id, Read read);
+  void ServeRefresh(uint64_t id, Read read);
 
   LocalReplica& replica_;
   Outbox& outbox_;

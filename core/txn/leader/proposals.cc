@@ -65,6 +65,8 @@ void Proposals::ReplyApplied(const Proposal& proposal, const shard::ApplyResult&
     verdict->set_commit_ts(result.commit_ts.value());
     verdict->set_result(result.result);
     verdict->set_message(result.message);
+    verdict->set_reserved(result.reserved);
+    verdict->set_key(result.conflict_key);
   } else if (result.fence != v1::FENCE_UNSET) {
     response.mutable_fence()->set_state(result.fence);
     response.mutable_fence()->set_commit_ts(result.commit_ts.value());

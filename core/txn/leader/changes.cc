@@ -1,0 +1,32 @@
+#include "core/txn/leader/changes.h"
+
+#include <algorithm>
+
+#include "core/shard/index/journal.h"
+#include "core/shard/records.h"
+#include "core/shard/shard_pages.h"
+
+namespace graphdb::txn {
+
+bool IsUnchanged(const LocalReplica& replica, Timestamp since, const shard::Touched& touched,
+                 const shard::NodeFilters& filters) {
+  const shard::ShardStateView& view = replica.state();
+  // Below these, versions may have been collected, or copied without a record in the journal.
+  if (since < std::max({view.start_ts_floor, view.read_floor, view.serves_from})) return false;
+  if (view.import.step() != v1::IMPORT_NONE && view.import.step() != v1::IMPORT_END) return false;
+  const ShardId shard = replica.options().shard;
+  const auto versions =
+      shard::LookUpKeys(replica.engine(), since, touched, {.nodes = replica.options().nodes});
+  if (!versions.ok() || versions->newer.has_value()) return false;
+  if (touched.ranges.empty() && filters.empty()) return true;
+  const auto state = shard::GetRecord<v1::ShardStateRecord>(replica.engine(), "shard state",
+                                                            shard::StateKey(shard));
+  if (!state.ok() || !state->has_value()) return false;
+  const shard::ChangeFinder changes(replica.engine(), shard, **state, since,
+                                    shard::ShardPages().range_entries);
+  return !changes.InRanges(touched.ranges).value_or(true) &&
+         changes.InFilters(filters).value_or(shard::Finding::kChanged) ==
+             shard::Finding::kUnchanged;
+}
+
+}  // namespace graphdb::txn
