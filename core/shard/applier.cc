@@ -6,6 +6,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/conflict_text.h"
 #include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
@@ -194,8 +195,8 @@ void Applier::RefuseAtLimit() {
 
 absl::StatusOr<bool> Applier::ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
                                                const Touched& touched, bool own_nodes) {
-  const auto conflict = [this](const char* why) {
-    Refuse(v1::VERDICT_CONFLICT, why);
+  const auto conflict = [this](std::string why) {
+    Refuse(v1::VERDICT_CONFLICT, std::move(why));
     return false;
   };
   // The check of a new constraint does not see earlier pieces, so later ones answer for them.
@@ -207,10 +208,11 @@ absl::StatusOr<bool> Applier::ValidateSearches(Timestamp start_ts, const v1::Txn
   const ChangeFinder changes(reader_, shard_, state_, start_ts, pages_.range_entries);
   if (!GRAPHDB_MUTANT("rule-T1.validate-ranges")) {
     GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InRanges(touched.ranges));
-    if (changed) return conflict("range changed since read");
+    if (changed)
+      return conflict("another transaction has changed elements that this one has listed");
   }
   GRAPHDB_ASSIGN_OR_RETURN(const Finding found, changes.InFilters(part.read_filters()));
-  if (found == Finding::kChanged) return conflict("the result of a search has changed");
+  if (found == Finding::kChanged) return conflict(DescribeChangedSearch(part.read_filters()));
   if (found == Finding::kTooManyNodes) RefuseAtLimit();
   return found == Finding::kUnchanged;
 }
@@ -228,8 +230,8 @@ absl::StatusOr<bool> Applier::ValidateIntents(Timestamp start_ts, const v1::TxnP
   }
   if (foreign.empty()) return true;
   GRAPHDB_COVER("shard.intent_conflict");
-  Refuse(v1::VERDICT_CONFLICT,
-         absl::StrCat("meets an intent of transaction ", foreign.begin()->value()));
+  result_->conflict_key = FindSharedKey(reader_, touched, *foreign.begin());
+  Refuse(v1::VERDICT_CONFLICT, DescribeIntent(reader_, result_->conflict_key));
   if (!exact) RefuseAtLimit();
   return false;
 }
@@ -263,13 +265,15 @@ absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& pa
   if (RefusesWrites(start_ts)) return false;
   if (!part.reserved_by().empty()) {
     Refuse(v1::VERDICT_CONFLICT, absl::StrCat("the data is reserved by ", part.reserved_by()));
+    result_->reserved = true;
     return false;
   }
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
   const LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
   GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
   if (versions.newer.has_value()) {
-    Refuse(v1::VERDICT_CONFLICT, *std::move(versions.newer));
+    result_->conflict_key = *std::move(versions.newer);
+    Refuse(v1::VERDICT_CONFLICT, DescribeChange(reader_, result_->conflict_key, start_ts));
     return false;
   }
   GRAPHDB_ASSIGN_OR_RETURN(bool valid, ValidateSearches(start_ts, part, touched, own_nodes));
@@ -345,7 +349,7 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
     GRAPHDB_ASSIGN_OR_RETURN(record, Record(txn));
     if (record.has_value() && record->state() != v1::TXN_PENDING) {
       GRAPHDB_COVER("shard.late_prepare_refused");
-      Refuse(v1::VERDICT_REFUSED, "decided before");
+      Refuse(v1::VERDICT_REFUSED, "the shards gave up waiting for the commit, which was too slow");
       return absl::OkStatus();
     }
   }

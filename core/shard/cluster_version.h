@@ -38,6 +38,8 @@ inline constexpr uint32_t kOperationsClusterVersion = 9;
 // Adds deleted values to change records, the change feed on the follower of a live migration, and
 // the recount on request.
 inline constexpr uint32_t kIntegrityClusterVersion = 10;
+// Lets explicit transactions reserve data and move to a later timestamp.
+inline constexpr uint32_t kTurnsClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs

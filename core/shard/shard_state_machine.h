@@ -61,6 +61,8 @@ struct ApplyResult {
   Timestamp commit_ts;                      // where one is decided
   std::string result;                       // of a commit, kept for retries
   std::string message;                      // why refused, for people
+  std::string conflict_key;                 // as VerdictResponse.key
+  bool reserved = false;                    // as in VerdictResponse
   std::vector<v1::TxnId> pending;           // FENCE_PENDING: settle these, fence again
   std::vector<Timestamp> resolved;          // intents of these are gone from this shard
   size_t collected = 0;                     // versions, by a collect

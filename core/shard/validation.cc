@@ -296,13 +296,13 @@ absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp st
   GRAPHDB_ASSIGN_OR_RETURN(const std::string* key,
                            FirstNewer(reader, touched.reads, reads_at, options, &out.reads_live));
   if (key != nullptr) {
-    out.newer = "changed since read: " + storage::DescribeKey(*key);
+    out.newer = *key;
     return out;
   }
   const Timestamp writes_at = GRAPHDB_MUTANT("rule-T1.validate-writes") ? kMaxTimestamp : start_ts;
   GRAPHDB_ASSIGN_OR_RETURN(
       key, FirstNewer(reader, touched.writes, writes_at, options, &out.writes_live));
-  if (key != nullptr) out.newer = "written since start: " + storage::DescribeKey(*key);
+  if (key != nullptr) out.newer = *key;
   return out;
 }
 

@@ -52,7 +52,7 @@ bool OwnsRange(const storage::SlotSet& slots, const storage::KeyRange& range);
 
 // What the newest versions of the touched keys say. Each key is looked up once, in key order.
 struct KeyVersions {
-  std::optional<std::string> newer;  // describes a version above start_ts; the rest is then unset
+  std::optional<std::string> newer;  // a key with a version above start_ts; the rest is then unset
   std::vector<bool> reads_live;      // as Touched::reads
   std::vector<bool> writes_live;     // as Touched::writes
 };

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ struct PlannedOp {
   BoltDialogue dialogue = {};  // if it has messages, a driver sends them in place of the statement
   // Statements that precede `query` in one explicit transaction. The outcome has the rows of all.
   std::vector<v1::QueryRequest> earlier = {};
+  // If set, that transaction pauses only before its commit, and is not given up at random.
+  std::optional<Duration> pause_before_commit = {};
   // In place of all the above: a begin and requests of its transaction, each sent once, whatever
   // the earlier ones were answered.
   std::vector<v1::ClientRequest> script = {};

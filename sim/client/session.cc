@@ -103,6 +103,7 @@ void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
   multi_shard_ = write_ && ShardsTouched(request_.batch(), gateways_.shards()) > 1;
   verbatim_ = op.verbatim || !may_fail;
   earlier_ = op.earlier;
+  pause_before_commit_ = op.pause_before_commit;
   policy_ = policy;
   retry_ = client::SafeRetry(RetryOptionsOf(policy, op.write));
   attempts_ = 0;
@@ -245,6 +246,7 @@ void Session::Send(World::Done done) {
   }
   steps_ = std::make_shared<Stepwise>(gateways_, client_, gateway_, Random(rng_.Below(UINT64_MAX)));
   steps_->Prepend(earlier_);
+  steps_->SetPauseBeforeCommit(pause_before_commit_);
   steps_->Start(request_, write_, std::move(done));
 }
 

@@ -117,6 +117,7 @@ class Session {
   std::vector<v1::ClientResponse> answers_;
   v1::ErrorInfo error_;  // of the last attempt
   std::vector<v1::QueryRequest> earlier_;
+  std::optional<Duration> pause_before_commit_;
   bool verbatim_ = false;
   bool write_ = false;
   client::SafeRetry retry_;

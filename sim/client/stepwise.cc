@@ -42,7 +42,7 @@ void Stepwise::Split(const v1::ClientRequest& request) {
     }
     *steps_.back().mutable_batch()->add_ops() = op;
   }
-  if (rng_.Chance(1, 12)) {
+  if (!pause_before_commit_ && rng_.Chance(1, 12)) {
     steps_.emplace_back().mutable_rollback();
   } else {
     steps_.emplace_back().mutable_commit();
@@ -83,18 +83,21 @@ void Stepwise::SendNext() {
       [self = shared_from_this()](CallResult result) { self->OnStep(std::move(result)); });
 }
 
+Duration Stepwise::NextPause() {
+  if (pause_before_commit_) return steps_[sent_].has_commit() ? *pause_before_commit_ : Duration();
+  return rng_.UniformDuration(rng_.Chance(1, 5) ? long_pause_ : Duration::Milliseconds(5));
+}
+
 void Stepwise::OnStep(CallResult result) {
   const bool failed =
       result.kind != CallResult::Kind::kAnswered || result.response.error().code() != 0;
   if (failed || commit_sent_) return Finish(std::move(result));
   // A deserted transaction stays open until its time is up.
-  if (sent_ == steps_.size() || rng_.Chance(1, 40)) {
+  if (sent_ == steps_.size() || (!pause_before_commit_ && rng_.Chance(1, 40))) {
     return Finish({.kind = CallResult::Kind::kBroken, .response = {}});
   }
   merged_.MergeFrom(result.response);
-  const Duration pause =
-      rng_.UniformDuration(rng_.Chance(1, 5) ? long_pause_ : Duration::Milliseconds(5));
-  world_.loop().After(pause, world_.ClientLife(client_), "client.step",
+  world_.loop().After(NextPause(), world_.ClientLife(client_), "client.step",
                       [self = shared_from_this()] { self->SendNext(); });
 }
 

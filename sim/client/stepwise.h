@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/env/random.h"
@@ -24,6 +25,8 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
 
   // Adds statements that run before the request. Must precede Start.
   void Prepend(const std::vector<v1::QueryRequest>& statements);
+  // As in PlannedOp. Must precede Start.
+  void SetPauseBeforeCommit(std::optional<Duration> pause) { pause_before_commit_ = pause; }
   // `done` receives the result of the commit, or that of the first request that failed.
   void Start(const v1::ClientRequest& request, bool write, World::Done done);
   // Nothing more is sent, and `done` is not called.
@@ -36,6 +39,7 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
  private:
   void Split(const v1::ClientRequest& request);
   void OnStep(CallResult result);
+  Duration NextPause();
   void SendNext();
   void Finish(CallResult result);
 
@@ -47,6 +51,7 @@ class Stepwise : public std::enable_shared_from_this<Stepwise> {
   bool write_ = false;
   std::vector<v1::ClientRequest> steps_;  // the last one commits
   Duration long_pause_ = Duration::Milliseconds(400);
+  std::optional<Duration> pause_before_commit_;
   size_t sent_ = 0;
   bool commit_sent_ = false;
   v1::ClientResponse merged_;

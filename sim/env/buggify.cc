@@ -53,8 +53,10 @@ constexpr const char* kSites[] = {
     "txn.resolve_unsent",
     "txn.search_commits_late",
     "txn.short_read",
+    "txn.step_is_contended",
     "txn.timestamp_asked_late",
     "txn.tiny_read_cache",
+    "txn.turn_finds_change",
 };
 
 constexpr uint64_t kOneIn = 4;

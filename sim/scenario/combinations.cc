@@ -14,7 +14,7 @@ RunOptions WithoutIgnoredOptions(RunOptions options) {
       [](const LiveStep& step) { return step.action == LiveStep::Action::kLoseCluster; });
   std::erase_if(options.workloads, [loses_writes](const WorkloadSpec& spec) {
     return loses_writes || spec.name.starts_with("pace") || spec.name == "contention" ||
-           spec.name == "examples";
+           spec.name == "turns" || spec.name == "examples";
   });
   if (options.migration->hold_bytes != 0 || options.version < shard::kOperationsClusterVersion) {
     options.backup_keep = Duration();

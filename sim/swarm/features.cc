@@ -45,7 +45,9 @@ constexpr Feature Statements(const char* name, uint32_t share, uint32_t cost_ms,
           .load_ms = load_ms,
           .clients = clients,
           .operations = operations,
-          .sites = "query. image. schema. client. txn.con txn.own txn.search txn.short txn.coarse"};
+          .sites =
+              "query. image. schema. client. txn.con txn.own txn.search txn.short txn.coarse "
+              "txn.step txn.turn"};
 }
 
 constexpr Feature Setting(const char* name, uint32_t share, uint32_t cost_ms, int64_t load_ms,
@@ -201,6 +203,7 @@ constexpr Feature kFeatures[] = {
     With(0, kOldVersion, Statements("identities", 30, 48, 1, 60, 400)),
     With(0, kOldVersion, Statements("plans", 60, 26, 1, 4, 400)),
     Statements("transactions", 20, 50, 3, 50, 700),
+    With(0, kProcedure, Statements("counters", 20, 40, 5, 50, 700)),
     Drawing(&DrawRewrites, Statements("rewrites", 30, 44, 2, 30, 1'000)),
     Drawing(&DrawSearchPages, Statements("indexes", 25, 46, 4, 70, 1'500)),
     Statements("phantoms", 15, 55, 4, 60, 1'500),
@@ -269,9 +272,10 @@ constexpr Feature kFeatures[] = {
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
 
-    // The first two judge latencies, which any other feature would disturb.
+    // The first three judge latencies, which any other feature would disturb.
     Alone("pace", 8, 138, &DrawPace),
     Alone("contention", 10, 362, &DrawContention),
+    Alone("turns", 15, 360, &DrawTurns),
     Alone("raft-groups", 30, 24, &DrawRaftGroups),
     Alone("late-attempts", 20, 17, &DrawLateAttempts),
     Alone("wide", 80, 409, &DrawWide),

@@ -100,6 +100,7 @@ void DrawStandardMigration(Random& rng, RunOptions* options);
 void DrawLiveMigration(Random& rng, RunOptions* options);
 void DrawPace(Random& rng, RunOptions* options);
 void DrawContention(Random& rng, RunOptions* options);
+void DrawTurns(Random& rng, RunOptions* options);
 
 void DrawPartedWhileForming(Random& rng, RunOptions* options);
 // The minority that may be lost for good.

@@ -87,6 +87,23 @@ void DrawLateAttempts(Random& rng, RunOptions* options) {
   options->knobs.dedupe_retention_periods = 6;
 }
 
+namespace {
+
+// Three orderly changes of leader, after the cluster has settled.
+void PlanHandovers(Random& rng, RunOptions* options) {
+  for (int i = 0; i < 3; ++i) {
+    FaultAction transfer = ActionAt(Duration::Milliseconds(2'700 + 600 * i), FaultKind::kTransfer);
+    const uint64_t shard = rng.Below(options->shards + 1);
+    transfer.target.kind = FaultTarget::Kind::kLeader;
+    transfer.target.group =
+        shard == options->shards ? kMetaGroup : ShardId(static_cast<uint16_t>(shard));
+    transfer.to = NodeId(static_cast<uint32_t>(rng.Below(options->nodes)));
+    options->plan.push_back(transfer);
+  }
+}
+
+}  // namespace
+
 // The workload judges latencies, so the knobs that add round trips keep their defaults.
 void DrawPace(Random& rng, RunOptions* options) {
   options->nodes = rng.Chance(1, 4) ? 5 : 3;
@@ -96,15 +113,7 @@ void DrawPace(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) options->knobs.follower_apply_ms = 20;
   const bool handovers = rng.Chance(1, 3);
   options->workloads.push_back({handovers ? "pace-handover" : "pace", 8u});
-  for (int i = 0; handovers && i < 3; ++i) {
-    FaultAction transfer = ActionAt(Duration::Milliseconds(2'700 + 600 * i), FaultKind::kTransfer);
-    const uint64_t shard = rng.Below(options->shards + 1);
-    transfer.target.kind = FaultTarget::Kind::kLeader;
-    transfer.target.group =
-        shard == options->shards ? kMetaGroup : ShardId(static_cast<uint16_t>(shard));
-    transfer.to = NodeId(static_cast<uint32_t>(rng.Below(options->nodes)));
-    options->plan.push_back(transfer);
-  }
+  if (handovers) PlanHandovers(rng, options);
 }
 
 void DrawContention(Random& rng, RunOptions* options) {
@@ -119,6 +128,15 @@ void DrawContention(Random& rng, RunOptions* options) {
     options->knobs.one_shard_keys = options->knobs.piece_keys;
   }
   options->workloads.push_back({"contention", static_cast<uint32_t>(rng.Between(6, 9))});
+}
+
+void DrawTurns(Random& rng, RunOptions* options) {
+  options->nodes = 3;
+  options->shards = static_cast<uint32_t>(rng.Between(1, 4));
+  options->duration = Duration::Milliseconds(4'500);
+  options->think_mean = Milliseconds(rng, 10, 30);
+  options->workloads.push_back({"turns", static_cast<uint32_t>(rng.Between(4, 6))});
+  if (rng.Chance(1, 2)) PlanHandovers(rng, options);
 }
 
 }  // namespace graphdb::sim

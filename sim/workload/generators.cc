@@ -25,6 +25,7 @@
 #include "sim/workload/ring.h"
 #include "sim/workload/search.h"
 #include "sim/workload/skew.h"
+#include "sim/workload/turns.h"
 #include "sim/workload/unique.h"
 #include "sim/workload/webs.h"
 
@@ -268,6 +269,8 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "skew") return std::make_unique<SkewWorkload>(FirstIdOf(index));
   if (name == "bulk") return std::make_unique<BulkWorkload>(FirstIdOf(index));
   if (name == "contention") return MakeContentionWorkload(FirstIdOf(index));
+  if (name == "counters" || name == "turns")
+    return MakeTurnsWorkload(FirstIdOf(index), /*calm=*/name == "turns");
   if (name == "cypher") {
     return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kWide);
   }

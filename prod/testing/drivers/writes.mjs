@@ -25,6 +25,22 @@ async function commitOverlapping(count, text, parametersOf) {
   return outcomes.filter(({ status }) => status === 'rejected').map(({ reason }) => reason.message);
 }
 
+// Twelve clients each run ten managed transactions. Resolves to the number of the driver's retries.
+async function retriesOf(work) {
+  let attempts = 0;
+  await together(12, async (client) => {
+    const session = on(client).session();
+    for (let i = 0; i < 10; ++i) {
+      await session.executeWrite((transaction) => {
+        ++attempts;
+        return work(transaction, client, i);
+      });
+    }
+    await session.close();
+  });
+  return attempts - 120;
+}
+
 await run({
   async keys() {
     await one('UNWIND range(1, 3000) AS key CREATE (:User {key: key})');
@@ -83,6 +99,31 @@ await run({
     running = false;
     await small;
     assert.deepEqual(await one('MATCH (n:Item) RETURN [count(n.flag), sum(n.hits)]'), [10000n, hits]);
+  },
+
+  // A few retries are allowed, because a client on a busy machine can pause and lose its turn.
+  async managedTakeTurns() {
+    await constrain('Stock');
+    await one('UNWIND range(0, 3) AS key CREATE (:Stock {key: key, sold: 0})');
+    const sell = 'MATCH (s:Stock {key: $key}) SET s.sold = s.sold + 1';
+    const sold = () => one('MATCH (s:Stock) RETURN sum(s.sold)');
+    const onOneNode = await retriesOf((tx) => tx.run(`${sell} RETURN s.sold`, { key: 0n }));
+    assert.ok(onOneNode <= 6, `${onOneNode} retries`);
+    const inAnyOrder = await retriesOf(async (tx, client, i) => {
+      await tx.run('CREATE (s:Sale) RETURN elementId(s)');
+      for (const key of [client % 3, (client + 1 + (i % 2)) % 3]) await tx.run(sell, { key: BigInt(key) });
+    });
+    assert.ok(inAnyOrder <= 6, `${inAnyOrder} retries`);
+    assert.deepEqual([await sold(), await one('MATCH (s:Sale) RETURN count(s)')], [360n, 120n]);
+
+    // One thread interleaves two transactions.
+    const sessions = times(2, () => on(0).session());
+    const [first, second] = sessions.map((session) => session.beginTransaction());
+    for (const each of [first, second]) await each.run(`${sell} RETURN s.sold`, { key: 3n });
+    await first.commit();
+    await assert.rejects(second.commit(), /node \d+ \(:Stock\)/);
+    await together(2, (i) => sessions[i].close());
+    assert.equal(await sold(), 361n);
   },
 
   // The slow statement loses its first attempt to the counter, and then has the node reserved.

@@ -14,7 +14,8 @@ class WritesTest(DriverTestCase):
         self.end(self.begin(DRIVERS[-1], "keys", *urls))
         cluster.nodes[2].kill()
         cluster.cli("exec", "MATCH (u:User) DELETE u")
-        for case in ("keys", "disjointWriters", "largeBesideSmall", "waitsAreShown"):
+        for case in ("keys", "disjointWriters", "largeBesideSmall", "waitsAreShown",
+                     "managedTakeTurns"):
             with self.subTest(case=case):
                 self.end(self.begin(DRIVERS[-1], case, *urls[:2]))
 
