@@ -44,8 +44,12 @@ absl::Status Validate(const graph::Relationship& relationship, ShardClient& clie
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
   while (node.id.value() == 0) {
-    const absl::StatusOr<uint64_t> id = co_await ChooseNodeId(node);
-    if (!id.ok()) co_return id.status();
+    absl::StatusOr<uint64_t> id = node_ids_.Reuse();
+    if (*id == 0) {
+      id = co_await ChooseNodeId(node);
+      if (!id.ok()) co_return id.status();
+      node_ids_.Add(*id);
+    }
     // A client may have given this id to a node that the transaction has already written.
     if (writes_.contains(storage::NodeKey(ElementId(*id)))) continue;
     node.id = ElementId(*id);
@@ -69,11 +73,15 @@ AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
     graph::Relationship relationship) {
   // The record of the id lies with the start node, so that it adds no shard to the commit.
   while (relationship.id.value() == 0) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id,
-                                co_await manager_.ids().NextBeside(relationship.start));
-    std::string key = storage::RelationshipKey(RelationshipId(id));
+    absl::StatusOr<uint64_t> id = relationship_ids_.Reuse();
+    if (*id == 0) {
+      id = co_await manager_.ids().NextBeside(relationship.start);
+      if (!id.ok()) co_return id.status();
+      relationship_ids_.Add(*id);
+    }
+    std::string key = storage::RelationshipKey(RelationshipId(*id));
     if (writes_.contains(key)) continue;  // of an imported relationship
-    relationship.id = RelationshipId(id);
+    relationship.id = RelationshipId(*id);
     chosen_keys_.push_back(std::move(key));
   }
   const absl::Status sound = Validate(relationship, manager_.client());
@@ -218,6 +226,7 @@ Task<absl::Status> DistributedTransaction::CheckChosenIds() {
   if (found.empty()) co_return absl::OkStatus();
   GRAPHDB_COVER("txn.chosen_id_taken");
   manager_.ids().DropBlock();
+  node_ids_ = DrawnIds();
   co_return absl::AbortedError("an id that the cluster chose is in use by name");
 }
 
@@ -288,7 +297,7 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
       co_return TooOld();
     case CommitState::kRefused:
     case CommitState::kConflict:
-      co_return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
+      co_return absl::AbortedError(DescribeConflict());
     case CommitState::kKeyTaken:
     case CommitState::kConstraint:
       GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckChosenIds());
