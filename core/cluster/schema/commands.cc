@@ -38,7 +38,6 @@ constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 using graph::IsConstraint;
 using graph::kLabelIndexName;
 
-
 std::string GeneratedName(v1::IndexDefinition definition) {
   definition.clear_analyzer_version();
   const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();

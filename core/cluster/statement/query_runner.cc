@@ -12,8 +12,8 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
-#include "core/cluster/statement/later_snapshots.h"
 #include "core/cluster/statement/deferred_reads.h"
+#include "core/cluster/statement/later_snapshots.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
@@ -460,7 +460,8 @@ void QueryRun::RecordStep(Random random) {
     return steps.ForbidReplay();
   }
   auto again = [plan = plan_, parameters = std::move(parameters_), manager = manager_, random,
-                &tuning = hooks_.tuning, unix_ms = hooks_.unix_ms, began = hooks_.began, transaction_unix_ms = hooks_.transaction_unix_ms, catalog = hooks_.catalog,
+                &tuning = hooks_.tuning, unix_ms = hooks_.unix_ms, began = hooks_.began,
+                transaction_unix_ms = hooks_.transaction_unix_ms, catalog = hooks_.catalog,
                 &steps](statement::Statement& host, txn::GraphTransaction& transaction) {
     QueryHooks hooks{random, tuning, {}, {}};
     hooks.unix_ms = unix_ms;

@@ -210,8 +210,8 @@ constexpr FunctionSpec kApocDateFunctions[] = {
          "Reads a date in one format and writes it in another, with the letters of "
          "DateTimeFormatter.",
          ConvertFormat),
-    Apoc("apoc.date.currentTimestamp() :: INTEGER", "The milliseconds from 1970 to this call.", CurrentTimestamp,
-         kReadsClock),
+    Apoc("apoc.date.currentTimestamp() :: INTEGER", "The milliseconds from 1970 to this call.",
+         CurrentTimestamp, kReadsClock),
     Apoc("apoc.date.field(time :: INTEGER | FLOAT, unit = \"d\" :: STRING, timezone = \"UTC\" :: "
          "STRING) :: INTEGER",
          "A field, from ms to year or weekday, of the instant at so many milliseconds since 1970.",

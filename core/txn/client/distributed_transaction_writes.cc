@@ -226,7 +226,7 @@ Task<absl::Status> DistributedTransaction::CheckChosenIds() {
   if (found.empty()) co_return absl::OkStatus();
   GRAPHDB_COVER("txn.chosen_id_taken");
   manager_.ids().DropBlock();
-  node_ids_ = DrawnIds();
+  node_ids_ = relationship_ids_ = DrawnIds();
   co_return absl::AbortedError("an id that the cluster chose is in use by name");
 }
 
