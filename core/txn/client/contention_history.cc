@@ -12,9 +12,11 @@ namespace graphdb::txn {
 namespace {
 
 constexpr size_t kShapeBytesMax = 1'024;
-constexpr size_t kRememberedMax = 1'024;  // shapes, and losers
+constexpr size_t kRememberedMax = 1'024;  // in each table
 constexpr Duration kRememberedFor = Duration::Seconds(60);
 constexpr Threshold kQuietTurns{"quiet-turns", 64};
+constexpr size_t kTrialTurnsMax = 8;
+constexpr Duration kTrialAfterPause = Duration::Seconds(1);
 
 template <typename Entry>
 void DropOldestIfFull(std::map<uint64_t, Entry>* table) {
@@ -59,8 +61,22 @@ void ContentionHistory::Mark(uint64_t shape, Duration pause, Instant now) {
   DropOldestIfFull(&shapes_);
 }
 
+bool ContentionHistory::IsOnTrial(uint64_t shape, Instant now) {
+  const auto [entry, fresh] = trials_.try_emplace(shape);
+  Trial& trial = entry->second;
+  if (fresh || now - trial.at > kTrialAfterPause) {
+    trial.turns_left = std::min(kTrialTurnsMax, kQuietTurns());
+  }
+  trial.at = now;
+  const bool on_trial = trial.turns_left > 0;
+  DropOldestIfFull(&trials_);
+  return on_trial;
+}
+
 void ContentionHistory::NoteTurn(uint64_t shape, bool changed, Instant now) {
   if (changed) return Mark(shape, Duration(), now);
+  const auto trial = trials_.find(shape);
+  if (trial != trials_.end() && trial->second.turns_left > 0) --trial->second.turns_left;
   const auto found = shapes_.find(shape);
   if (found != shapes_.end() && --found->second.turns_left == 0) shapes_.erase(found);
 }

@@ -9,6 +9,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -46,6 +47,9 @@ class ContentionHistory {
   // Null unless the shape is contended. Valid until the next change.
   const Marked* Find(uint64_t shape, Instant now) const;
   void Mark(uint64_t shape, Duration pause, Instant now);
+  // Notes that a statement has updated data. True during its first turns after a pause, when a
+  // burst may be beginning on other gateways too.
+  bool IsOnTrial(uint64_t shape, Instant now);
   // A shape is forgotten after enough turns that have found their data unchanged.
   void NoteTurn(uint64_t shape, bool changed, Instant now);
 
@@ -67,7 +71,13 @@ class ContentionHistory {
     uint64_t priority = 0;
   };
 
+  struct Trial {
+    Instant at;  // of the last update
+    size_t turns_left = 0;
+  };
+
   std::map<uint64_t, Marked> shapes_;
+  std::map<uint64_t, Trial> trials_;
   std::map<uint64_t, Loser> losers_;
   std::map<std::string, WriterRef> writers_;
   uint64_t last_number_ = 0;

@@ -100,17 +100,20 @@ Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
   if (!status.ok() || !step.may_repeat()) co_return status;
   std::vector<std::string> keys = txn_->KeysOfStep();
   const ContentionHistory::WriterRef rival = FindRival(keys);
+  const bool on_trial = txn_->updates_of_step() > 0 && history_.IsOnTrial(step.shape, Now());
+  const bool needs_turn =
+      rival != nullptr || step.contended || txn_->updates_of_step() >= kLargeStepUpdates();
   if (rival != nullptr) {
     history_.Mark(step.shape, Duration(), Now());
     co_await AwaitRival(rival, *step.control);
-  } else if (!step.contended && txn_->updates_of_step() < kLargeStepUpdates()) {
+  } else if (!needs_turn && !on_trial) {
     ListAsWriter(std::move(keys));
     co_return status;
   }
   for (uint32_t turns = 0; turns < kTurnsPerStepMax; ++turns) {
     const bool all = LacksReservation();
-    const Turn turn =
-        co_await TakeTurn(all ? txn_->TakeFootprints() : txn_->FootprintsOfStep(), *step.control);
+    const Turn turn = co_await TakeTurn(all ? txn_->TakeFootprints() : txn_->FootprintsOfStep(),
+                                        *step.control, /*on_trial=*/!needs_turn);
     if (turns == 0) history_.NoteTurn(step.shape, turn.changed, Now());
     const bool changed = turn.changed || (turns == 0 && GRAPHDB_BUGGIFY("txn.turn_finds_change"));
     if (!turn.granted || !changed) break;
@@ -164,11 +167,11 @@ bool InteractiveTransaction::LacksReservation() const {
 }
 
 Task<InteractiveTransaction::Turn> InteractiveTransaction::TakeTurn(Footprints footprints,
-                                                                    RunControl& control) {
+                                                                    RunControl& control,
+                                                                    bool on_trial) {
   ShardClient& client = manager_.client();
   ContentionStats& stats = manager_.contention();
   if (footprints.empty()) co_return Turn();
-  if (!std::exchange(contended_, true)) ++stats.reservations_total;
   if (reservation_ == nullptr) {
     GRAPHDB_COVER("txn.explicit_reserves");
     reservation_ = std::make_unique<GrowingReservation>(
@@ -198,6 +201,8 @@ Task<InteractiveTransaction::Turn> InteractiveTransaction::TakeTurn(Footprints f
   control.contention.blocked_by.clear();
   writer_->reserved = true;
   gave_way_ = gave_way_ || turn.gave_way;
+  const bool needed = !on_trial || turn.changed || turn.gave_way || !turn.granted;
+  if (needed && !std::exchange(contended_, true)) ++stats.reservations_total;
   if (!turn.granted) Release();
   co_return turn;
 }

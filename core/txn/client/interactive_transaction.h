@@ -82,7 +82,8 @@ class InteractiveTransaction {
   void ListAsWriter(std::vector<std::string> keys);
   // Whether it has to reserve what its earlier statements have touched, too.
   bool LacksReservation() const;
-  Task<Turn> TakeTurn(Footprints footprints, RunControl& control);
+  // A turn on trial counts as contention only if it finds some.
+  Task<Turn> TakeTurn(Footprints footprints, RunControl& control, bool on_trial = false);
   void Release();
   // Releases the reservation when the client has been idle for too long. Ends with `token`.
   Task<bool> WatchClient(ShardClient& client, std::weak_ptr<bool> token);
@@ -113,7 +114,7 @@ class InteractiveTransaction {
   Duration longest_pause_;
 
   bool is_retry_ = false;
-  bool contended_ = false;  // it has asked for a turn
+  bool contended_ = false;  // it has needed a turn
   bool lapsed_ = false;     // it has lost its reservation
   bool gave_way_ = false;
   bool paused_ = false;  // its client has been idle for longer than `patience_`

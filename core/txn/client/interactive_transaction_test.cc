@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/cover.h"
 #include "core/shard/planted.h"
 #include "core/txn/testing/toy_cluster.h"
 #include "gmock/gmock.h"
@@ -79,6 +80,11 @@ class InteractiveTest : public testing::Test {
   }
 
   CounterScript* Start(std::vector<CounterScript::Step> steps, bool contended = true) {
+    return StartOn(gateway_, std::move(steps), contended);
+  }
+
+  CounterScript* StartOn(ToyGateway& gateway, std::vector<CounterScript::Step> steps,
+                         bool contended) {
     CounterScript* const script =
         scripts_.emplace_back(std::make_unique<CounterScript>(CounterScript{std::move(steps)}))
             .get();
@@ -87,7 +93,7 @@ class InteractiveTest : public testing::Test {
     const auto body = [this, script, contended](InteractiveTransaction& txn) {
       return Play(txn, script, contended);
     };
-    Spawn(gateway_.manager().RunInteractive(std::move(request), body),
+    Spawn(gateway.manager().RunInteractive(std::move(request), body),
           [script](const absl::StatusOr<RunOutcome>& end) { script->outcome = end.status(); });
     return script;
   }
@@ -125,10 +131,42 @@ TEST_F(InteractiveTest, IncrementsTakeTurnsWithoutAConflict) {
   EXPECT_EQ(gateway_.manager().contention().conflicts_total, 0u);
 }
 
-TEST_F(InteractiveTest, AnUncontendedTransactionReservesNothing) {
+TEST_F(InteractiveTest, AnUncontendedStatementReservesOnlyDuringItsTrial) {
   const uint64_t before = gateway_.manager().contention().reservations_total;
-  EXPECT_EQ(Await(Start({{1, 1}, {2, 1}}, /*contended=*/false)), absl::OkStatus());
+  CoverCounts().clear();
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(Await(Start({{1, 1}}, /*contended=*/false)), absl::OkStatus());
+  }
+  EXPECT_EQ(CoverCounts()["txn.explicit_reserves"], 8u);
   EXPECT_EQ(gateway_.manager().contention().reservations_total, before);
+}
+
+TEST_F(InteractiveTest, ABurstOnGatewaysThatHaveSeenNoContentionHasNoConflict) {
+  const std::vector<ToyGateway*> gateways = {&gateway_, &cluster_.AddGateway(),
+                                             &cluster_.AddGateway()};
+  std::vector<CounterScript*> scripts;
+  scripts.reserve(gateways.size());
+  for (ToyGateway* gateway : gateways) {
+    scripts.push_back(StartOn(*gateway, {{1, 1}}, /*contended=*/false));
+  }
+  std::vector<int64_t> seen;
+  for (const CounterScript* script : scripts) {
+    EXPECT_EQ(Await(script), absl::OkStatus());
+    seen.push_back(script->seen.at(0));
+  }
+  EXPECT_THAT(seen, testing::UnorderedElementsAre(100, 101, 102));
+}
+
+TEST(ContentionHistoryTest, ATrialBeginsAgainAfterAPause) {
+  ContentionHistory history;
+  const Instant start;
+  for (int i = 0; i < 8; ++i) {
+    EXPECT_TRUE(history.IsOnTrial(7, start));
+    history.NoteTurn(7, /*changed=*/false, start);
+  }
+  EXPECT_FALSE(history.IsOnTrial(7, start + Duration::Milliseconds(900)));
+  EXPECT_FALSE(history.IsOnTrial(7, start + Duration::Milliseconds(1'800)));
+  EXPECT_TRUE(history.IsOnTrial(7, start + Duration::Seconds(3)));
 }
 
 TEST_F(InteractiveTest, AChangedReadKeepsTheSnapshotAndIsNamed) {

@@ -116,6 +116,13 @@ await run({
     assert.ok(inAnyOrder <= 6, `${inAnyOrder} retries`);
     assert.deepEqual([await sold(), await one('MATCH (s:Sale) RETURN count(s)')], [360n, 120n]);
 
+    // No node has seen these statements, and no two clients share one.
+    await one('CREATE (:Stock {key: 4, hits: 0})');
+    const differing = await retriesOf((tx, client, i) => tx.run(
+      `MATCH (s:Stock {key: 4}) SET s.hits = s.hits + 1 RETURN s.hits AS ${'abcdefghijkl'[client]}${'abcdefghij'[i]}_`));
+    assert.ok(differing <= 6, `${differing} retries`);
+    assert.equal(await one('MATCH (s:Stock {key: 4}) RETURN s.hits'), 120n);
+
     // One thread interleaves two transactions.
     const sessions = times(2, () => on(0).session());
     const [first, second] = sessions.map((session) => session.beginTransaction());
