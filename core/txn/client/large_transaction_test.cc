@@ -208,6 +208,21 @@ TEST_F(LargeTransactionTest, ReadersAndJanitorsSpareATransactionThatMakesProgres
   }));
 }
 
+// Every part fits one piece, and each prepare is slower than a janitor's patience with a small one.
+TEST_F(LargeTransactionTest, JanitorsSpareALargeTransactionWhosePartsAreSmall) {
+  ToyOptions options = Impatient();
+  options.shards = 9;
+  options.limits.piece_keys = 60;
+  options.limits.one_shard_keys = 100;
+  options.leader.janitor_period = options.leader.abort_after = Duration::Milliseconds(1);
+  options.leader.piece_patience = 5'000;
+  Cluster cluster(options);
+  EXPECT_EQ(cluster.Run(Nodes(1, 150)), absl::OkStatus());
+  EXPECT_EQ(CoverCounts()["txn.conflict_retried"], 0u);
+  EXPECT_GT(CoverCounts()["txn.progress_spared"], 0u);
+  EXPECT_EQ(cluster.NodesAmong(150), 3);
+}
+
 TEST_F(LargeTransactionTest, ThePiecesOfADeadGatewayAreRemoved) {
   Cluster cluster(Impatient());
   ToyGateway& doomed = cluster.AddGateway();
