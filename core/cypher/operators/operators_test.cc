@@ -341,6 +341,12 @@ TEST_F(OperatorsTest, TransactionsAreListedAndTerminated) {
   EXPECT_EQ(Value("SHOW TRANSACTION 'a-1' YIELD cpuTime"), "null");
   EXPECT_EQ(Value("TERMINATE TRANSACTION 'b-1' YIELD username"), "'bo'");
   EXPECT_EQ(Value("SHOW TRANSACTIONS WHERE elapsedTime > 1000"), "'b-1'");
+  options_.parameters["ms"] = Datum::Integer(1000);
+  for (const std::string condition :
+       {"elapsedTime > $ms", "7 * $ms <= elapsedTime", "elapsedTime / 1000 = 7",
+        "elapsedTime = duration('PT7.25S')"}) {
+    EXPECT_EQ(Value("SHOW TRANSACTIONS WHERE " + condition), "'b-1'") << condition;
+  }
   EXPECT_EQ(Value("SHOW TRANSACTION 'b-1' YIELD node"), "'b'");
   EXPECT_EQ(Value("TERMINATE TRANSACTIONS $ids, 'c' YIELD message RETURN collect(message)"),
             "['ended a-1', 'ended b-1', 'ended c']");

@@ -107,29 +107,63 @@ std::vector<std::string> ElapsedTimeNames(const ProjectionClause& yielded) {
   return names;
 }
 
+// Whether it is made of literals and parameters, and might be a number.
+bool MayBeGivenNumber(const ExprPtr& expr) {
+  switch (expr->kind) {
+    case ExprKind::kLiteral:
+      return expr->literal.is_number();
+    case ExprKind::kParameter:
+      return true;
+    case ExprKind::kArithmetic:
+    case ExprKind::kNegate:
+    case ExprKind::kUnaryPlus:
+    case ExprKind::kProperty:
+    case ExprKind::kIndex:
+    case ExprKind::kFunction:
+      return std::all_of(expr->args.begin(), expr->args.end(), [](const ExprPtr& arg) {
+        return arg != nullptr && (arg->kind == ExprKind::kLiteral || MayBeGivenNumber(arg));
+      });
+    default:
+      return false;
+  }
+}
+
+ExprPtr WrapIn(ExprKind kind, std::string name, ExprPtr operand) {
+  auto outer = std::make_unique<Expr>();
+  outer->kind = kind;
+  outer->name = std::move(name);
+  outer->begin = operand->begin;
+  outer->end = operand->end;
+  outer->args.push_back(std::move(operand));
+  return outer;
+}
+
+// Turns `t` into CASE WHEN toFloatOrNull(bound) IS NULL THEN t ELSE t.milliseconds END.
+void UseUnitOf(const Expr& bound, const std::vector<std::string>& names, ExprPtr& side) {
+  if (side->kind == ExprKind::kArithmetic) return UseUnitOf(bound, names, side->args.front());
+  if (side->kind != ExprKind::kVariable ||
+      std::find(names.begin(), names.end(), side->name) == names.end()) {
+    return;
+  }
+  ExprPtr number = WrapIn(ExprKind::kFunction, "toFloatOrNull", Clone(bound));
+  ExprPtr choice = WrapIn(ExprKind::kCase, "", WrapIn(ExprKind::kIsNull, "", std::move(number)));
+  choice->has_else = true;
+  choice->args.push_back(Clone(*side));
+  choice->args.push_back(WrapIn(ExprKind::kProperty, "milliseconds", std::move(side)));
+  side = std::move(choice);
+}
+
 // Through release 775458e, elapsedTime was a number of milliseconds. A condition that compares it
 // with a number keeps its meaning, instead of silently selecting nothing.
 void CompareInMilliseconds(const std::vector<std::string>& names, Expr& condition) {
-  const auto is_number = [](const ExprPtr& side) {
-    return side->kind == ExprKind::kLiteral && side->literal.is_number();
-  };
   std::vector<ExprPtr>& args = condition.args;
-  const bool with_number =
-      condition.kind == ExprKind::kComparison && std::any_of(args.begin(), args.end(), is_number);
-  for (ExprPtr& arg : args) {
-    if (arg == nullptr) continue;
-    CompareInMilliseconds(names, *arg);
-    if (!with_number || arg->kind != ExprKind::kVariable ||
-        std::find(names.begin(), names.end(), arg->name) == names.end()) {
-      continue;
-    }
-    auto component = std::make_unique<Expr>();
-    component->kind = ExprKind::kProperty;
-    component->name = "milliseconds";
-    component->begin = arg->begin;
-    component->end = arg->end;
-    component->args.push_back(std::move(arg));
-    arg = std::move(component);
+  for (const ExprPtr& arg : args) {
+    if (arg != nullptr) CompareInMilliseconds(names, *arg);
+  }
+  if (condition.kind != ExprKind::kComparison) return;
+  for (size_t i = 1; i < args.size(); ++i) {
+    if (MayBeGivenNumber(args[i])) UseUnitOf(*args[i], names, args[i - 1]);
+    if (MayBeGivenNumber(args[i - 1])) UseUnitOf(*args[i - 1], names, args[i]);
   }
 }
 
