@@ -11,6 +11,7 @@
 #include "sim/env/sim_process.h"
 #include "sim/env/sim_random_source.h"
 #include "sim/env/sim_scheduler.h"
+#include "sim/env/sim_workers.h"
 #include "sim/env/trace_log.h"
 
 namespace graphdb::sim {
@@ -30,6 +31,25 @@ TEST(EventLoopTest, RunsEventsByTimeAndJumpsBetweenThem) {
   EXPECT_TRUE(loop.RunOne());
   EXPECT_EQ(loop.now(), Duration::Seconds(3));
   EXPECT_FALSE(loop.RunOne());
+}
+
+TEST(SimWorkersTest, APausedJobUnwindsWhenItsNodeEnds) {
+  EventLoop loop(1);
+  const SimClock clock(loop, ClockModel());
+  SimScheduler scheduler(loop, clock, kWorld);
+  SimWorkers workers(scheduler, Random(1), Duration());
+  bool unwound = false;
+  const auto work = [&] {
+    while (workers.Pause([] { return true; })) continue;
+    unwound = true;
+  };
+  workers.Run(env::Workers::Lane::kStatement, "test", work, [] { ADD_FAILURE(); });
+  loop.RunUntil(Duration::Milliseconds(50));
+  EXPECT_EQ(workers.long_jobs(), 1u);
+  EXPECT_FALSE(unwound);
+  workers.Stop();
+  EXPECT_TRUE(unwound);
+  EXPECT_EQ(workers.long_jobs(), 0u);
 }
 
 std::string OrderOfTies(uint64_t seed) {

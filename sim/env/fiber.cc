@@ -8,11 +8,30 @@
 
 #include "core/base/check.h"
 
+#if defined(__SANITIZE_ADDRESS__)
+#include <sanitizer/asan_interface.h>
+#endif
+
 namespace graphdb::sim {
 namespace {
 
 constexpr size_t kFiberStackBytes = 8u << 20;  // as for a thread of the server
 constexpr size_t kFiberGuardBytes = 64u << 10;
+
+// The address sanitizer has to know which stack is in use, and remembers frames that never return.
+#if defined(__SANITIZE_ADDRESS__)
+void LeaveStack(void** frames, const void* to, size_t to_bytes) {
+  __sanitizer_start_switch_fiber(frames, to, to_bytes);
+}
+void EnterStack(void* frames, const void** from, size_t* from_bytes) {
+  __sanitizer_finish_switch_fiber(frames, from, from_bytes);
+}
+void ForgetStack(void* stack) { __asan_unpoison_memory_region(stack, kFiberStackBytes); }
+#else
+void LeaveStack(void**, const void*, size_t) {}
+void EnterStack(void*, const void**, size_t*) {}
+void ForgetStack(void*) {}
+#endif
 
 }  // namespace
 
@@ -30,10 +49,14 @@ Fiber::Fiber()
               static_cast<unsigned>(address));
 }
 
-Fiber::~Fiber() { (void)munmap(stack_, kFiberStackBytes); }
+Fiber::~Fiber() {
+  ForgetStack(stack_);
+  (void)munmap(stack_, kFiberStackBytes);
+}
 
 void Fiber::Main(unsigned high, unsigned low) {
   auto* const fiber = std::bit_cast<Fiber*>(uint64_t{high} << 32 | low);
+  EnterStack(nullptr, &fiber->caller_stack_, &fiber->caller_stack_bytes_);
   while (true) {
     (*fiber->function_)();
     fiber->function_ = nullptr;
@@ -48,10 +71,18 @@ bool Fiber::Start(absl::AnyInvocable<void()>* function) {
 }
 
 bool Fiber::Resume() {
+  void* frames = nullptr;
+  LeaveStack(&frames, stack_, kFiberStackBytes);
   (void)swapcontext(&caller_, &own_);
+  EnterStack(frames, nullptr, nullptr);
   return function_ == nullptr;
 }
 
-void Fiber::Suspend() { (void)swapcontext(&own_, &caller_); }
+void Fiber::Suspend() {
+  void* frames = nullptr;
+  LeaveStack(&frames, caller_stack_, caller_stack_bytes_);
+  (void)swapcontext(&own_, &caller_);
+  EnterStack(frames, &caller_stack_, &caller_stack_bytes_);
+}
 
 }  // namespace graphdb::sim

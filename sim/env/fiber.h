@@ -8,6 +8,8 @@
 
 #include <ucontext.h>
 
+#include <cstddef>
+
 #include "absl/functional/any_invocable.h"
 
 namespace graphdb::sim {
@@ -32,6 +34,8 @@ class Fiber {
   void* const stack_;
   ucontext_t own_ = {};
   ucontext_t caller_ = {};
+  const void* caller_stack_ = nullptr;  // these two are for the address sanitizer
+  size_t caller_stack_bytes_ = 0;
   absl::AnyInvocable<void()>* function_ = nullptr;  // null once it has ended
 };
 

@@ -11,6 +11,7 @@ namespace {
 // without a pause ignores the answer.
 constexpr uint32_t kFreeQuestions = 256;
 constexpr uint32_t kQuestionsPerSlice = 4;
+constexpr int kSlicesAfterStopMax = 16;  // a job that needs more is abandoned
 
 }  // namespace
 
@@ -45,7 +46,7 @@ void SimWorkers::Dispatch() {
   while (occupied_ < threads() && !waiting_.empty()) {
     const RunningRef job = std::move(waiting_.front());
     waiting_.pop_front();
-    if (Advance(*job)) {
+    if (Advance(job)) {
       scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
     } else {
       ++occupied_;
@@ -54,7 +55,8 @@ void SimWorkers::Dispatch() {
   }
 }
 
-bool SimWorkers::Advance(Running& job) {
+bool SimWorkers::Advance(const RunningRef& ref) {
+  Running& job = *ref;
   if (job.lane != Lane::kStatement) {
     job.work();
     return true;
@@ -62,15 +64,25 @@ bool SimWorkers::Advance(Running& job) {
   const bool begins = job.fiber == nullptr;
   if (begins) {
     job.fiber = spare_fiber_ != nullptr ? std::move(spare_fiber_) : std::make_unique<Fiber>();
-    ++long_jobs_;
+    long_jobs_.push_back(ref);
   }
   on_fiber_ = &job;
   const bool ended = begins ? job.fiber->Start(&job.work) : job.fiber->Resume();
   on_fiber_ = nullptr;
   if (!ended) return false;
-  --long_jobs_;
+  std::erase(long_jobs_, ref);
   spare_fiber_ = std::move(job.fiber);
   return true;
+}
+
+void SimWorkers::Stop() {
+  stopped_ = true;
+  for (const RunningRef& job : std::exchange(long_jobs_, {})) {
+    job->is_wanted = false;
+    for (int slice = 0; slice < kSlicesAfterStopMax; ++slice) {
+      if (Advance(job)) break;
+    }
+  }
 }
 
 void SimWorkers::EndSlice(const RunningRef& job) {
@@ -89,7 +101,7 @@ bool SimWorkers::SliceIsOver() {
       on_fiber_->questions % kQuestionsPerSlice == 0) {
     on_fiber_->fiber->Suspend();
   }
-  return random_.Chance(1, kQuestionsPerSlice);
+  return stopped_ || random_.Chance(1, kQuestionsPerSlice);
 }
 
 bool SimWorkers::Pause(absl::FunctionRef<bool()> wanted) {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <vector>
 
 #include "core/env/random.h"
 #include "core/env/workers.h"
@@ -33,8 +34,11 @@ class SimWorkers final : public env::Workers {
   bool Pause(absl::FunctionRef<bool()> wanted) override;
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_bytes_ += bytes; }
 
+  // Lets the paused jobs unwind, so that they free their memory. Call it when the node has ended,
+  // before its program is destroyed.
+  void Stop();
   // The jobs that have taken virtual time and have not ended.
-  size_t long_jobs() const { return long_jobs_; }
+  size_t long_jobs() const { return long_jobs_.size(); }
 
  private:
   struct Running;
@@ -43,7 +47,7 @@ class SimWorkers final : public env::Workers {
   Duration DrawDelay();
   void Dispatch();
   // Returns true if the work has ended.
-  bool Advance(Running& job);
+  bool Advance(const RunningRef& ref);
   void EndSlice(const RunningRef& job);
 
   SimScheduler& scheduler_;
@@ -52,7 +56,8 @@ class SimWorkers final : public env::Workers {
   int64_t reserved_bytes_ = 0;
   std::deque<RunningRef> waiting_;  // for a thread
   size_t occupied_ = 0;
-  size_t long_jobs_ = 0;
+  std::vector<RunningRef> long_jobs_;
+  bool stopped_ = false;
   Running* on_fiber_ = nullptr;
   std::unique_ptr<Fiber> spare_fiber_;
 };

@@ -55,6 +55,7 @@ World::~World() {
   for (uint32_t n = 0; n < slots_.size(); ++n) {
     loop_.End(NodeActor(NodeId(n)));
     fabric_.SetReceiver(NodeId(n), nullptr);
+    if (slots_[n].live != nullptr) slots_[n].live->workers.Stop();
   }
   loop_.PurgeEnded();
 }
@@ -373,6 +374,7 @@ void World::Bury(NodeId node, bool power) {
   }
   fabric_.SetReceiver(node, nullptr);
   fabric_.ForgetClusterKey(node);
+  slot.live->workers.Stop();
   loop_.PurgeEnded();
   slot.live.reset();
   Random rng(
