@@ -1,6 +1,8 @@
 #include "core/cluster/topology/router.h"
 
 #include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -38,6 +40,44 @@ Completion<CallResult> Abandonable(Completion<CallResult> call) {
   });
   return first;
 }
+
+// A copy of a request that outlasts the repeats. Those replace lost messages quickly, but would all
+// time out at a leader that needs longer than one of them.
+class LingeringCopy {
+ public:
+  NodeId sent_to() const { return sent_to_; }
+
+  void Follow(NodeId leader, Completion<CallResult> copy) {
+    sent_to_ = leader;
+    if (state_ == nullptr) state_ = std::make_shared<State>();
+    Spawn(Await(std::move(copy)), [state = state_](CallResult answer) {
+      if (!answer.ok()) return;
+      if (state->repeat.has_value() && !state->repeat->resolved()) {
+        return state->repeat->Resolve(std::move(answer));
+      }
+      state->kept = std::move(answer);
+    });
+  }
+
+  // Gets the answer to the copy, if that comes first.
+  Completion<CallResult> Race(Completion<CallResult> repeat) {
+    if (state_ == nullptr) return repeat;
+    state_->repeat = Abandonable(std::move(repeat));
+    if (state_->kept.has_value() && !state_->repeat->resolved()) {
+      state_->repeat->Resolve(*std::exchange(state_->kept, std::nullopt));
+    }
+    return *state_->repeat;
+  }
+
+ private:
+  struct State {
+    std::optional<Completion<CallResult>> repeat;
+    std::optional<CallResult> kept;  // it has come between two repeats
+  };
+
+  NodeId sent_to_ = kNoNode;
+  std::shared_ptr<State> state_;
+};
 
 }  // namespace
 
@@ -206,6 +246,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
   Duration pause = kPause;
   Duration slow_call_for = kSlowCallFor;
   bool silent = false;  // the last call has timed out
+  LingeringCopy lingering;
   while (Now() < deadline) {
     const bool forgotten = GRAPHDB_BUGGIFY("cluster.leader_forgotten");
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
@@ -213,8 +254,13 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
     const bool patient = IsAlive(leader) && helper == kNoNode && patience == Patience::kAtOnce;
     const Instant begun = Now();
+    const bool alone = here && options_.peers.size() == 1 && begun - first < kAloneFor;
+    const bool waits = patience == Patience::kWhileHeard && (alone || begun - first < kBusyFor);
+    if (waits && silent && IsAlive(leader) && lingering.sent_to() != leader) {
+      lingering.Follow(leader, CallNode(leader, group, body, alone ? kAloneFor : kBusyFor));
+    }
     Completion<CallResult> call =
-        CallOnce(leader, helper, group, body, patient ? slow_call_for : kCallFor);
+        lingering.Race(CallOnce(leader, helper, group, body, patient ? slow_call_for : kCallFor));
     // An election is likely, and a dead leader is not worth the whole wait.
     if (leader != kNoNode && !here && (patient || !last.ok() || !host_.Hears(leader))) {
       call = Abandonable(std::move(call));
@@ -240,8 +286,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     last = FailureOf(answer, group, helper != kNoNode ? helper : leader);
     silent = leader == kNoNode ? silent : took >= kCallFor && !(answer.ok() && answer->status.ok());
     if (Now() - first >= kCallFor && ReaderAt(read_ts) == Reader::kStopped) break;
-    const bool alone = here && options_.peers.size() == 1 && Now() - first < kAloneFor;
-    if (silent && (alone || (works.resolved() && IsAlive(leader)))) {
+    if (silent && (alone || ((waits || works.resolved()) && IsAlive(leader)))) {
       deadline = std::max(deadline, Now() + (kSendFor - kCallFor));
     }
     (void)co_await Sleep(pause);
@@ -289,6 +334,9 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   };
   absl::StatusOr<std::string> body;
   Patience patience = request.has_read() ? Patience::kAfterTimeout : Patience::kNone;
+  if (request.has_commit() || request.has_prepare() || request.has_decide()) {
+    patience = Patience::kWhileHeard;
+  }
   // The pages of an image serve other statements too.
   const v1::ShardRequest* const read =
       request.has_read() && !request.read().has_image() ? &request : nullptr;
@@ -304,11 +352,14 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
 
 Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) {
   v1::MetaResponse response;
-  absl::StatusOr<std::string> body = co_await CallLeader(
-      kMetaGroup, request.SerializeAsString(), [&response](const std::string& bytes) {
-        return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
-               response.status() == v1::SHARD_BUSY;
-      });
+  const auto again = [&response](const std::string& bytes) {
+    return !response.ParseFromString(bytes) || response.status() == v1::SHARD_NOT_LEADER ||
+           response.status() == v1::SHARD_BUSY;
+  };
+  const bool for_statement = request.has_get_timestamps() || request.has_allocate_ids();
+  const Patience patience = for_statement ? Patience::kWhileHeard : Patience::kNone;
+  absl::StatusOr<std::string> body =
+      co_await CallLeader(kMetaGroup, request.SerializeAsString(), again, patience);
   if (!body.ok()) co_return body.status();
   if (response.status() != v1::SHARD_OK) co_return absl::UnavailableError(response.message());
   co_return response;

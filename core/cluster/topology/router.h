@@ -11,6 +11,8 @@
 //      kept in stock.
 //   3. Silence ends a request after kSendFor, unless the leader is known to be merely busy: it
 //      answers an empty read while a statement waits for a large one, or it is the only node.
+//      A commit, or a request for timestamps or ids, lasts up to kBusyFor while the leader is
+//      heard.
 //
 // Deterministic thread only.
 #pragma once
@@ -61,6 +63,7 @@ class Router final : public txn::ShardClient {
   // For a read that its leader, although it is heard, did not answer at once. The time beyond
   // kCallFor does not count against kSendFor.
   static constexpr Duration kSlowCallFor = Duration::Milliseconds(1500);
+  static constexpr Duration kBusyFor = Duration::Seconds(10);  // cluster.busy_leader_wait
   // How long a node without peers waits for itself: the longest timeout of a statement.
   static constexpr Duration kAloneFor = Duration::Seconds(600);
   // The scan of a large replica may take hours. The caller gives up sooner if the node is silent.
@@ -116,7 +119,12 @@ class Router final : public txn::ShardClient {
   Completion<CallResult> CallOnce(NodeId leader, NodeId helper, ShardId group, std::string body,
                                   Duration timeout);
 
-  enum class Patience : uint8_t { kNone, kAfterTimeout, kAtOnce };  // when kSlowCallFor applies
+  enum class Patience : uint8_t {
+    kNone,
+    kAfterTimeout,  // then kAtOnce
+    kAtOnce,        // kSlowCallFor applies
+    kWhileHeard,    // kBusyFor applies
+  };
   // Calls the leader of `group` until `again(body)` says that the answer is final.
   Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,
                                                std::function<bool(const std::string&)> again,
