@@ -9,7 +9,12 @@
 #include "core/base/check.h"
 
 #if defined(__SANITIZE_ADDRESS__)
-#include <sanitizer/asan_interface.h>
+// Not every compiler is installed with the sanitizer's headers.
+extern "C" {
+void __sanitizer_start_switch_fiber(void** frames, const void* to, size_t to_bytes);
+void __sanitizer_finish_switch_fiber(void* frames, const void** from, size_t* from_bytes);
+void __asan_unpoison_memory_region(const volatile void* begin, size_t bytes);
+}
 #endif
 
 namespace graphdb::sim {
