@@ -17,18 +17,13 @@ namespace {
 // It is faster to copy a smaller accumulator.
 constexpr size_t kGrowsInPlaceBytesMin = 512;
 
-bool IsCase(const Expr& expr) {
-  return expr.kind == ExprKind::kCase || expr.kind == ExprKind::kExtendedCase;
-}
-
-bool IsSum(const Expr& expr) {
-  return expr.kind == ExprKind::kArithmetic &&
-         std::ranges::all_of(expr.ops, [](Op op) { return op == Op::kAdd; });
-}
-
 bool SetsMapKey(const Expr& expr) {
   return expr.kind == ExprKind::kFunction &&
          (expr.function->name == "apoc.map.setKey" || expr.function->name == "apoc.map.setEntry");
+}
+
+bool IsDoublePipe(const Expr& expr) {
+  return expr.kind == ExprKind::kFunction && expr.function->name == "graphdb.concatenate";
 }
 
 bool MergesMaps(const Expr& expr) {
@@ -84,7 +79,8 @@ absl::Status Defer(const Expr& whole, Datum* row, EvalContext& context, Deferred
   GRAPHDB_ASSIGN_OR_RETURN(const Expr* const expr, DecideCases(whole, row, context));
   if (expr == nullptr) return absl::OkStatus();
   const bool is_literal = expr->kind == ExprKind::kList || expr->kind == ExprKind::kMap;
-  if (!is_literal && !IsSum(*expr) && !SetsMapKey(*expr) && !MergesMaps(*expr)) {
+  if (!is_literal && !IsSum(*expr) && !IsDoublePipe(*expr) && !SetsMapKey(*expr) &&
+      !MergesMaps(*expr)) {
     GRAPHDB_ASSIGN_OR_RETURN(out.value, Evaluate(*expr, row, context));
     return absl::OkStatus();
   }
@@ -105,6 +101,17 @@ absl::StatusOr<Datum> CombineSum(Deferred& sum, EvalContext& context) {
     GRAPHDB_ASSIGN_OR_RETURN(value, AddInPlace(std::move(value), right, context));
   }
   return value;
+}
+
+absl::StatusOr<Datum> CombineDoublePipe(Deferred& call, EvalContext& context) {
+  Datum args[2];
+  GRAPHDB_ASSIGN_OR_RETURN(args[0], CombineDeferred(call.operands[0], context));
+  GRAPHDB_ASSIGN_OR_RETURN(args[1], CombineDeferred(call.operands[1], context));
+  if (args[0].is_null() || args[1].is_null()) return Datum();
+  if (args[0].kind() == args[1].kind() && (args[0].is_list() || args[0].is_string())) {
+    return AddInPlace(std::move(args[0]), args[1], context);
+  }
+  return CallAndCount(*call.operation->function, args, 2, context);
 }
 
 absl::StatusOr<Datum> CombineLiteral(Deferred& literal, EvalContext& context) {
@@ -160,14 +167,12 @@ absl::StatusOr<Datum> CombineDeferred(Deferred& deferred, EvalContext& context) 
   if (deferred.operation == nullptr) return std::exchange(deferred.value, Datum());
   const ExprKind kind = deferred.operation->kind;
   absl::StatusOr<Datum> value = kind == ExprKind::kArithmetic ? CombineSum(deferred, context)
+                                : IsDoublePipe(*deferred.operation)
+                                    ? CombineDoublePipe(deferred, context)
                                 : kind == ExprKind::kFunction ? CombineMapUpdate(deferred, context)
                                                               : CombineLiteral(deferred, context);
   if (value.ok()) return value;
   return WithOffset(value.status(), deferred.operation->begin);
-}
-
-bool IsVariableAt(const Expr& expr, int slot) {
-  return expr.kind == ExprKind::kVariable && expr.slot == slot;
 }
 
 bool ReadsSlot(const ExprPtr& expr, int slot) {
@@ -182,10 +187,8 @@ bool OnlyPrepends(const Expr& expr, int slot) {
   if (IsVariableAt(expr, slot)) return true;
   const bool is_sum = IsSum(expr) && IsVariableAt(*expr.args.back(), slot);
   if (!is_sum && !(IsCase(expr) && expr.has_else)) return false;
-  const size_t first_when = expr.has_subject ? 1 : 0;
   for (size_t i = 0; i < expr.args.size(); ++i) {
-    const bool is_then = !is_sum && i > first_when && (i - first_when) % 2 == 1;
-    const bool is_branch = is_then || i + 1 == expr.args.size();
+    const bool is_branch = is_sum ? i + 1 == expr.args.size() : IsBranch(expr, i);
     if (is_branch ? !OnlyPrepends(*expr.args[i], slot) : ReadsSlot(expr.args[i], slot))
       return false;
   }
@@ -207,21 +210,38 @@ ReduceAccumulator::ReduceAccumulator(const Expr& reduce, Datum initial, Datum* r
 }
 
 absl::Status ReduceAccumulator::Step() {
-  if (value_.address() == nullptr || value_.MemoryBytes() < kGrowsInPlaceBytesMin) {
+  const bool is_small = value_.address() == nullptr || value_.MemoryBytes() < kGrowsInPlaceBytesMin;
+  if (is_small && !window_.has_value()) {
     GRAPHDB_ASSIGN_OR_RETURN(value_, Evaluate(body_, row_, context_));
-  } else {
-    if (!only_prepends_.has_value()) only_prepends_ = OnlyPrepends(body_, slot_);
-    const absl::Status status = *only_prepends_ ? Prepend() : Grow();
-    if (!status.ok()) return WithOffset(status, body_.begin);
+  } else if (const absl::Status status = StepWithoutCopy(); !status.ok()) {
+    return WithOffset(status, body_.begin);
   }
   if (context_.building > building_before_) {
+    const size_t aside = window_.has_value() ? window_->bytes() : front_bytes_;
     context_.building =
-        std::min(context_.building, building_before_ + value_.MemoryBytes() + front_bytes_);
+        std::min(context_.building, building_before_ + value_.MemoryBytes() + aside);
   }
   return absl::OkStatus();
 }
 
+absl::Status ReduceAccumulator::StepWithoutCopy() {
+  if (!shape_.has_value()) {
+    shape_ = OnlyPrepends(body_, slot_)        ? Shape::kPrepends
+             : ListWindow::Suits(body_, slot_) ? Shape::kCuts
+                                               : Shape::kOther;
+  }
+  if (shape_ == Shape::kPrepends) return Prepend();
+  if (shape_ == Shape::kOther || !(window_.has_value() || value_.is_list())) return Grow();
+  if (!window_.has_value()) {
+    GRAPHDB_RETURN_IF_ERROR(window_.emplace(slot_, row_, context_).Add(value_, /*in_front=*/false));
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool is_list, window_->Step(body_));
+  if (!is_list) window_.reset();
+  return absl::OkStatus();
+}
+
 absl::StatusOr<Datum> ReduceAccumulator::Finish() {
+  if (window_.has_value()) return window_->Finish();
   const absl::Status joined = JoinFront();
   if (!joined.ok()) return WithOffset(joined, body_.begin);
   return std::move(value_);

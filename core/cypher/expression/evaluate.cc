@@ -213,17 +213,13 @@ Result EvaluateSlice(const Expr& expr, Datum* row, EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(Datum base, Evaluate(*expr.args[0], row, context));
   if (base.is_null()) return base;
   base = CoerceToList(std::move(base));
-  const auto size = static_cast<int64_t>(base.list().size());
-  int64_t bounds[2] = {0, size};
+  int64_t bounds[2] = {0, std::ssize(base.list())};
   for (int i = 0; i < 2; ++i) {
     if (expr.args[static_cast<size_t>(i + 1)] == nullptr) continue;
     GRAPHDB_ASSIGN_OR_RETURN(const Datum bound,
                              Evaluate(*expr.args[static_cast<size_t>(i + 1)], row, context));
     if (bound.is_null()) return bound;
-    const std::optional<int64_t> place = IntegerArgument(bound);
-    if (!place.has_value()) return WrongType("the bounds of a slice are integers", bound);
-    bounds[i] = *place < 0 ? *place + size : *place;
-    bounds[i] = std::clamp<int64_t>(bounds[i], 0, size);
+    GRAPHDB_ASSIGN_OR_RETURN(bounds[i], PlaceOfBound(bound, std::ssize(base.list())));
   }
   if (bounds[0] >= bounds[1]) return Datum::List({});
   const auto items = static_cast<size_t>(bounds[1] - bounds[0]);
@@ -434,6 +430,12 @@ absl::StatusOr<Ternary> TruthOfValue(const Datum& value) {
   if (value.is_null()) return Ternary::kUnknown;
   if (value.is_boolean()) return FromBool(value.boolean());
   return WrongType("expected a boolean", value);
+}
+
+absl::StatusOr<int64_t> PlaceOfBound(const Datum& bound, int64_t size) {
+  const std::optional<int64_t> place = IntegerArgument(bound);
+  if (!place.has_value()) return WrongType("the bounds of a slice are integers", bound);
+  return std::clamp<int64_t>(*place < 0 ? *place + size : *place, 0, size);
 }
 
 absl::StatusOr<const Expr*> ChooseBranch(const Expr& expr, Datum* row, EvalContext& context) {

@@ -77,9 +77,7 @@ Datum FloatArithmetic(Op op, double a, double b) {
 Result Concatenate(const Datum& left, const Datum& right, EvalContext& context) {
   const size_t left_size = left.is_list() ? left.list().size() : 1;
   const size_t right_size = right.is_list() ? right.list().size() : 1;
-  if (left_size + right_size > context.limits->list_items_max) {
-    return LimitError("list_items_max", "'+' makes a list of more items than list_items_max");
-  }
+  if (left_size + right_size > context.limits->list_items_max) return TooLongAList();
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, left_size + right_size));
   GRAPHDB_RETURN_IF_ERROR(Reserve(context, (left_size + right_size) * sizeof(Datum)));
   DatumList items;

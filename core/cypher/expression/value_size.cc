@@ -37,6 +37,10 @@ absl::Status CheckValue(const Datum& value, const EvalContext& context) {
   return value.MemoryBytes() <= limits.memory_bytes_max ? absl::OkStatus() : TooManyBytes(context);
 }
 
+absl::Status TooLongAList() {
+  return LimitError("list_items_max", "'+' makes a list of more items than list_items_max");
+}
+
 absl::Status CountItem(const Datum& item, EvalContext& context, size_t* bytes) {
   return CountPart(item, sizeof(Datum), context, bytes);
 }

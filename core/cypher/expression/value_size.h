@@ -17,6 +17,9 @@ namespace graphdb::cypher {
 // each one that is built from others.
 absl::Status CheckValue(const Datum& value, const EvalContext& context);
 
+// The error of a '+' that exceeds list_items_max.
+absl::Status TooLongAList();
+
 // Each counts one part of a list or map that is being built, so that the whole is refused before it
 // has taken its memory. `bytes` is the size of the parts so far.
 absl::Status CountItem(const Datum& item, EvalContext& context, size_t* bytes);

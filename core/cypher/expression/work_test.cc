@@ -1,5 +1,6 @@
 // Expressions can be stopped wherever they are, and common loops take linear work.
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -46,6 +47,8 @@ TEST_F(ExpressionWorkTest, AnAccumulatorGrowsInLinearWork) {
   };
   for (const std::string& text : {
            reduce("[]", "a + [i]") + "RETURN a = range(1, 10000)",
+           reduce("[]", "a || [i]") + "RETURN a = range(1, 10000)",
+           reduce("''", "a || 'ab' || 'c'") + "RETURN a = apoc.text.repeat('abc', 10000)",
            reduce("[]", "i + a") + "RETURN a = range(10000, 1, -1)",
            reduce("[]", "CASE i % 2 WHEN 0 THEN [i] + a ELSE a END") +
                "RETURN a = range(10000, 2, -2)",
@@ -63,6 +66,40 @@ TEST_F(ExpressionWorkTest, AnAccumulatorGrowsInLinearWork) {
                "RETURN a = {k0: range(2, 10000, 2), k1: range(1, 9999, 2)}",
        }) {
     EXPECT_EQ(Outcome(text), "true") << text;
+  }
+}
+
+TEST_F(ExpressionWorkTest, AStackOrQueueTakesLinearWork) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"tail(a)", "[]"},
+      {"a[1..] + -head(a)", "range(-1, -10000, -1)"},
+      {"last(a) + a[0..size(a) - 1]", "range(1, 10000)"},
+      {"(a + i)[-10000..]", "range(1, 10000)"},
+      {"CASE WHEN size(a) > 0 AND a[-1] > i THEN a[..-1] ELSE a END", "range(1, 5000)"}};
+  for (const auto& [step, expected] : cases) {
+    EXPECT_EQ(Outcome(absl::StrCat("WITH range(1, 10000) AS l RETURN reduce(a = l, i IN l | ", step,
+                                   ") = ", expected)),
+              "true")
+        << step;
+  }
+}
+
+// Inside coalesce(), a step is evaluated like any other expression.
+TEST_F(ExpressionWorkTest, AListThatIsCutInPlaceEqualsItsCopies) {
+  for (const char* step :
+       {"tail(tail(a)) + i", "[a[3], a[-3]] + a[3..-1]", "i + 1 + a[..size(a) - 2] + [[i]]",
+        "a[2..] + [a[size(a) - 3], size(a) >= 3, isEmpty(a)][0]", "a[1..] + size(a)",
+        "a[1..] + a[5]", "tail(a) + tail(a)[..1]", "a[i % 3..-1.5] + [i, i]", "a[30..20] + i",
+        "(a + [i, i])[..size(a) - 1]", "a[..CASE WHEN i < 9 THEN -1 END]",
+        "tail(a) + CASE WHEN i < 9 THEN i END", "CASE WHEN i < 9 THEN tail(a) END",
+        "CASE i % 7 WHEN 0 THEN [last(a)] + [i] WHEN 1 THEN tail(a) ELSE a + range(1, 9) END"}) {
+    for (const int steps : {1, 8, 15, 60}) {
+      const std::string start =
+          absl::StrCat("RETURN reduce(a = range(1, 40), i IN range(1, ", steps, ") | ");
+      EXPECT_EQ(Outcome(absl::StrCat(start, step, ")")),
+                Outcome(absl::StrCat(start, "coalesce(", step, "))")))
+          << step << " " << steps;
+    }
   }
 }
 
