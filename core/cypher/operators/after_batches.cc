@@ -1,6 +1,5 @@
 #include "core/cypher/operators/after_batches.h"
 
-#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -14,35 +13,21 @@ namespace {
 // Limits::memory_bytes_max divided by this is query.held_rows_bytes_max.
 constexpr size_t kHeldRowsDivisor = 4;
 
-// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-bool ContainsElement(const Datum& value) {
-  if (value.is_list()) return std::ranges::any_of(value.list(), ContainsElement);
-  if (!value.is_map()) return value.is_node() || value.is_relationship() || value.is_path();
-  for (const auto& [key, item] : value.map()) {
-    if (ContainsElement(item)) return true;
-  }
-  return false;
-}
-
-// The cells of a batch that contain nodes or relationships. A list or map that a row shares with
+// The cells of a batch that contain nodes or relationships. A value that a row shares with
 // the row above it is visited only once.
 struct ElementCells {
   explicit ElementCells(Batch& rows) {
     for (size_t i = 0; i < rows.rows(); ++i) {
       for (size_t slot = 0; slot < rows.width(); ++slot) {
         Datum& cell = rows.row(i)[slot];
-        if (i > 0 && Shares(cell, rows.row(i - 1)[slot])) {
+        if (!cell.HoldsElements()) continue;
+        if (i > 0 && cell.SharesWith(rows.row(i - 1)[slot])) {
           repeated.emplace_back(&cell, &rows.row(i - 1)[slot]);
-        } else if (ContainsElement(cell)) {
+        } else {
           distinct.push_back(&cell);
         }
       }
     }
-  }
-
-  static bool Shares(const Datum& a, const Datum& b) {
-    if (a.is_list() && b.is_list()) return &a.list() == &b.list();
-    return a.is_map() && b.is_map() && &a.map() == &b.map();
   }
 
   std::vector<Datum*> distinct;
@@ -85,7 +70,9 @@ class AfterBatches : public Operator {
     before_ = context_.snapshot;  // an earlier operator of this kind may have changed it
     if (!waits_ || !context_.options().new_snapshot) {
       after_ = before_;
-    } else if (!GRAPHDB_MUTANT("query.snapshot-after-batches")) {
+      co_return absl::OkStatus();
+    }
+    if (!GRAPHDB_MUTANT("query.snapshot-after-batches")) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(after_, co_await context_.options().new_snapshot());
     }
     co_return absl::OkStatus();

@@ -52,6 +52,25 @@ TEST_F(OperatorsTest, ABatchOfRowsIsOneSearch) {
   EXPECT_EQ(merged.calls.scan_pages, 1);
 }
 
+TEST_F(OperatorsTest, RowsThatCannotWaitForTheLastBatchGoOnWithANotification) {
+  bool notified = false;
+  options_.execute.notify = [&notified](const Notification& one) {
+    notified |= one.code == "BatchesNotAwaited";
+  };
+  options_.execute.limits.batch_rows = 10;
+  Run("CREATE (:Till {sum: 0})");
+  // The texts take 4 MB. Each row reads the sum of the batches that it has waited for.
+  const char* const text =
+      "UNWIND range(1, 400) AS i WITH apoc.text.repeat('a', 10000) + i AS text "
+      "CALL () { MATCH (t:Till) SET t.sum = t.sum + 1 } IN TRANSACTIONS OF 10 ROWS "
+      "MATCH (t:Till) RETURN [count(right(text, 1)), max(t.sum), min(t.sum) = max(t.sum)]";
+  EXPECT_EQ(Value(text), "[400, 400, true]");
+  EXPECT_FALSE(notified);
+  options_.execute.limits.memory_bytes_max = 4 << 20;
+  EXPECT_EQ(Value(text), "[400, 800, false]");
+  EXPECT_TRUE(notified);
+}
+
 TEST_F(OperatorsTest, ALongListIsNotTestedAgainForEachNode) {
   MakePeople();
   StopAfterWork(100'000, &options_);

@@ -25,7 +25,7 @@ class Rebinder {
   // A relationship is right only after Read, so call this before and after it.
   // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
   Datum Rebind(const Datum& value) {
-    if (value.is_virtual()) return value;
+    if (!value.HoldsElements() || value.is_virtual()) return value;
     if (value.is_node()) return Datum::Node(Of(value.node()));
     if (value.is_relationship()) return Datum::Relationship(Of(value.relationship()));
     if (value.is_path()) {
@@ -39,7 +39,6 @@ class Rebinder {
       for (Datum& item : items) item = Rebind(item);
       return Datum::List(std::move(items));
     }
-    if (!value.is_map()) return value;
     DatumMap entries = value.map();
     for (auto& [key, item] : entries) item = Rebind(item);
     return Datum::Map(std::move(entries));
