@@ -123,6 +123,7 @@ PathGraph::Step PathGraph::BeginStep() {
     return queue.begin()->first % 2 == 0 ? 0 : queue.begin()->second.size();
   };
   ++steps_;
+  least_unseen_ = covered();
   backward_ = plan_.two_sided && cost(queues_[1]) < cost(queues_[0]);
   auto first = queues_[backward_].extract(queues_[backward_].begin());
   Step step{backward_, first.key() % 2 == 0, std::move(first.mapped())};
@@ -166,10 +167,11 @@ void PathGraph::Link(uint32_t from, ElementId node, Place place,
   const uint64_t distance = states_[from].distance[backward_] + over.size();
   const bool nearer = distance < states_[to].distance[backward_];
   if (nearer) Label(to, backward_, distance);
-  const bool other_side_has_it =
-      (states_[to].expanded & ExpandedBit(!backward_, over.empty())) != 0 &&
-      !GRAPHDB_MUTANT("query.path-arcs-once");
-  if (lean() ? !nearer : other_side_has_it) return;
+  if (lean() && !nearer) return;
+  if (!GRAPHDB_MUTANT("query.path-arcs-once")) {
+    const uint8_t by_other_side = ExpandedBit(!backward_, over.empty());
+    if (!lean() && (states_[to].expanded & by_other_side) != 0) return;
+  }
   const auto index = static_cast<uint32_t>(arcs_.size());
   if (nearer) states_[to].nearest_arc[backward_] = index;
   Arc& made = arcs_.emplace_back();
@@ -200,7 +202,7 @@ uint64_t PathGraph::covered() const {
 
 size_t PathGraph::targets() const {
   if (!plan_.two_sided) return targets_.size();
-  return meeting_length_ < covered() && meeting_length_ <= bounds_.most ? 1 : 0;
+  return (has_met() || meeting_length_ < covered()) && meeting_length_ <= bounds_.most ? 1 : 0;
 }
 
 uint64_t PathGraph::DistanceOf(uint32_t final_state) const {

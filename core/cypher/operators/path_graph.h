@@ -98,6 +98,9 @@ class PathGraph {
 
   uint64_t covered() const;
   bool complete() const { return covered() > bounds_.most; }
+  // Whether the two sides of a lean graph have met on a shortest walk. The rest of the current step
+  // may then be left out, and no further step may follow.
+  bool has_met() const { return lean() && meeting_length_ <= least_unseen_; }
   // The final states whose distance is known, nearest first.
   size_t targets() const;
   uint32_t target(size_t i) const { return plan_.two_sided ? kTarget : targets_[i]; }
@@ -150,6 +153,7 @@ class PathGraph {
   std::vector<uint32_t> targets_;
   uint32_t meeting_ = kNoIndex;  // the state in which the two sides have met on the shortest walk
   uint64_t meeting_length_ = kNoLength;
+  uint64_t least_unseen_ = 0;  // covered() before the current step
   size_t record_bytes_ = 0;
   MemoryCharge charge_;
 };

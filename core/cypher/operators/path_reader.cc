@@ -1,5 +1,6 @@
 #include "core/cypher/operators/path_reader.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <utility>
@@ -63,6 +64,8 @@ Task<absl::Status> PathReader::Advance(std::vector<PathGraph*> graphs, size_t by
 
 Task<absl::Status> PathReader::Run(const Errand& errand, absl::Span<const Request> requests,
                                    size_t bytes_max) {
+  const auto has_met = [](const Request& request) { return request.graph->has_met(); };
+  if (std::ranges::all_of(requests, has_met)) co_return absl::OkStatus();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(requests.size()));
   if (errand.child == 0) {
     for (const Request& request : requests) request.graph->Join(request.state);
@@ -88,6 +91,7 @@ Task<absl::Status> PathReader::Run(const Errand& errand, absl::Span<const Reques
     if (!more) co_return absl::OkStatus();
     GRAPHDB_CO_RETURN_IF_ERROR(Report(errand, requests, found, bytes_max));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(found.rows));
+    if (std::ranges::all_of(requests, has_met)) co_return absl::OkStatus();
   }
 }
 
@@ -98,7 +102,7 @@ absl::Status PathReader::Report(const Errand& errand, absl::Span<const Request> 
   std::vector<PathRelationship> over;
   for (size_t i = 0; i < found.rows; ++i) {
     const auto [graph, state] = requests[numbers.words[i]];
-    if (graph->bytes() > bytes_max) continue;
+    if (graph->bytes() > bytes_max || graph->has_met()) continue;
     if (errand.leg == nullptr) {
       graph->Join(state);
     } else {
@@ -108,7 +112,7 @@ absl::Status PathReader::Report(const Errand& errand, absl::Span<const Request> 
       }
       graph->Repeat(state, NodeIdIn(found[errand.to_slot], i), over);
     }
-    if (i + 1 == found.rows || requests[numbers.words[i + 1]].graph != graph) {
+    if (graph->has_met() || i + 1 == found.rows || requests[numbers.words[i + 1]].graph != graph) {
       GRAPHDB_RETURN_IF_ERROR(graph->Charge());
     }
   }

@@ -231,6 +231,51 @@ TEST_F(PathSearchTest, EndsOnAGridWithLittleWork) {
   }
 }
 
+TEST_F(PathSearchTest, AFurtherHopIsNotScannedForTheSakeOfASearch) {
+  Rows("UNWIND range(1, 500) AS i CREATE (:T {id: i})-[:R]->()-[:R]->()-[:R]->({last: i})");
+  Rows("CREATE INDEX FOR (n:T) ON (n.id)");
+  const absl::StatusOr<QueryResult> result =
+      RunQuery(graph_, "MATCH (:T {id: 7})-[:R*2..]->(b)-[:R]->(c) RETURN DISTINCT b.last, c.last");
+  ASSERT_TRUE(result.ok()) << result.status();
+  ASSERT_EQ(result->rows.size(), 1u);
+  EXPECT_EQ(Datum::List(result->rows[0]).ToString(), "[null, 7]");
+  EXPECT_EQ(result->calls.nodes_found, 1);
+}
+
+TEST_F(PathSearchTest, ASearchFromBothEndsStopsWhereTheyMeet) {
+  // Each of the 200 neighbors of one end leads to all 200 neighbors of the other.
+  Rows(
+      "CREATE (a:A), (b:B) WITH a, b UNWIND range(1, 200) AS i "
+      "CREATE (a)-[:R]->(:X), (:Y)-[:R]->(b)");
+  Rows("MATCH (x:X), (y:Y) CREATE (x)-[:R]->(y)");
+  options_.execute.limits.batch_rows = 8;
+  options_.execute.limits.yield_rows = 1000;
+  int yields = 0;
+  options_.execute.yield = [&yields]() -> Task<absl::Status> {
+    co_return ++yields < 20 ? absl::OkStatus() : absl::CancelledError("too much work");
+  };
+  EXPECT_EQ(Sorted("MATCH (a:A), (b:B) MATCH p = SHORTEST 1 (a)-[:R]->+(b) RETURN length(p)"),
+            "[3]");
+}
+
+TEST_F(PathSearchTest, AGuardAfterASelectorIsTestedLikeAnyOther) {
+  Rows("CREATE (:U), (:V)-[:R]->({ok: true})-[:R]->({ok: false})");
+  const auto guard = [](const char* test) {
+    return absl::StrCat(" WHERE apoc.util.validatePredicate(", test, ", 'Forbidden', [])");
+  };
+  for (const char* hint : {"", "/*+ plain */ "}) {
+    const std::string lone = absl::StrCat(hint, "MATCH (u:U) OPTIONAL MATCH ANY (u)-->+(b)");
+    for (const char* test : {"true", "u:U"}) {
+      const absl::Status status = RunQuery(graph_, lone + guard(test) + " RETURN b").status();
+      EXPECT_NE(status.ToString().find("Forbidden"), std::string::npos) << hint << test;
+    }
+    EXPECT_EQ(Sorted(lone + guard("b IS NULL") + " RETURN b"), "[null]");
+    const std::string selects = absl::StrCat(hint, "MATCH ANY (:V)-->+(b)");
+    EXPECT_EQ(Sorted(selects + guard("false") + " AND NOT b.ok RETURN b.ok"), "[false]");
+    EXPECT_EQ(Sorted(selects + guard("NOT b.ok") + " AND b.ok RETURN b.ok"), "[true]");
+  }
+}
+
 TEST_F(PathSearchTest, AHopelessConditionStopsAtTheTimeout) {
   MakeGrid();
   int yields = 0;

@@ -17,22 +17,29 @@ constexpr Threshold kFruitlessPercent{"path-fruitless-percent", 400};
 constexpr size_t kArcsPerPause = 512;
 constexpr size_t kTableEntryBytes = 32;
 
+bool RepeatsRelationship(const PathGraph& graph, const std::vector<uint32_t>& walk) {
+  LookupMap<uint64_t, bool> used;
+  for (const uint32_t index : walk) {
+    for (const PathRelationship& relationship : graph.RelationshipsOf(graph.arc(index))) {
+      if (!used.Insert(relationship.id.value(), true)) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 bool IsMatch(const PathGraph& graph, const std::vector<uint32_t>& walk) {
+  if (!GRAPHDB_MUTANT("query.path-first-walk")) {
+    if (RepeatsRelationship(graph, walk)) return false;
+  }
   const std::vector<PathBounds::Leg>& legs = graph.bounds().legs;
   std::vector<uint64_t> repetitions(legs.size());
-  LookupMap<uint64_t, bool> used;
   uint64_t length = 0;
   for (const uint32_t index : walk) {
     const PathGraph::Arc& arc = graph.arc(index);
     length += arc.length;
     if (arc.length > 0) ++repetitions[graph.state(arc.tail).leg];
-    for (const PathRelationship& relationship : graph.RelationshipsOf(arc)) {
-      if (!used.Insert(relationship.id.value(), true) && !GRAPHDB_MUTANT("query.path-first-walk")) {
-        return false;
-      }
-    }
   }
   for (size_t i = 0; i < legs.size(); ++i) {
     if (repetitions[i] < legs[i].min || repetitions[i] > legs[i].max) return false;
@@ -52,8 +59,8 @@ absl::StatusOr<bool> TreeTrails::IsTrail(uint32_t final_state, size_t* work) {
     const PathGraph::Arc& arc = *open.back();
     bool repeats = verdicts_[arc.tail] == Verdict::kRepeats;
     for (const PathRelationship& relationship : graph_.RelationshipsOf(arc)) {
-      repeats = repeats ||
-                (!GRAPHDB_MUTANT("query.path-tree-trails") && Repeats(arc, relationship.id, work));
+      if (repeats) break;
+      if (!GRAPHDB_MUTANT("query.path-tree-trails")) repeats = Repeats(arc, relationship.id, work);
     }
     verdicts_[arc.head] = repeats ? Verdict::kRepeats : Verdict::kTrail;
   }

@@ -80,6 +80,23 @@ bool IsLengthOf(const Expr& expr, const PathChain& chain) {
   return IsOfPath(*list, "relationships", chain) || (one_step && IsHopList(*list, chain));
 }
 
+// Whether a hop has neither a direction nor an upper bound. Few graphs let its paths be listed.
+bool RunsInCircles(const PathChain& chain) {
+  const auto is_undirected = [](const RelationshipPattern& one) {
+    return one.direction == PatternDirection::kBoth;
+  };
+  for (size_t i = chain.begin; i < chain.end; ++i) {
+    const RelationshipPattern& hop = chain.path->relationships[i];
+    if (!hop.variable_length || hop.max.has_value()) continue;
+    if (hop.repeated == nullptr
+            ? is_undirected(hop)
+            : std::ranges::any_of(hop.repeated->path.relationships, is_undirected)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 bool IsIndependent(const Expr& expr, const PathChain& chain) {
   return !NeedsPlan(expr) && !IsPerMatch(expr) &&
          !Intersect(PathSlotsRead(expr, {chain.path}), chain.inner);
@@ -137,7 +154,10 @@ class ChainChooser {
       for (size_t begin = 0; begin < path->relationships.size() && !read.contains(path->slot);) {
         const size_t end = EndOfRun(*path, begin, read);
         PathChain chain = PathChain::Of(*path, begin, end, bound_);
-        if (end > begin && Complete(chain) && IsWorthIt(chain)) return chain;
+        if (end > begin && Complete(chain) && IsWorthIt(chain) &&
+            (RunsInCircles(chain) || !ForcesScan(chain))) {
+          return chain;
+        }
         begin = std::max(end, begin + 1);
       }
     }
@@ -254,6 +274,48 @@ class ChainChooser {
       worth = worth || lists.size() > 1;
     }
     return worth;
+  }
+
+  // The slots that the hops outside the chain reach from the anchors, or else from the first node.
+  std::set<int> FoundWithout(const PathChain& chain) const {
+    std::multimap<int, const PatternHop*> hops;  // by each of their slots
+    const PatternHop* const first = &HopAt(chain, chain.begin);
+    const PatternHop* const last = &HopAt(chain, chain.end - 1);
+    for (const PatternHop& hop : pattern_.hops) {
+      if (first <= &hop && &hop <= last) continue;
+      for (const int slot : SlotsOf(hop)) hops.emplace(slot, &hop);
+    }
+    std::set<int> found = bound_;
+    found.insert(anchors_.begin(), anchors_.end());
+    if (anchors_.empty()) found.insert(paths_[0]->nodes.front().slot);
+    for (std::vector<int> open(found.begin(), found.end()); !open.empty();) {
+      auto [at, end] = hops.equal_range(open.back());
+      for (open.pop_back(); at != end; ++at) {
+        for (const int slot : SlotsOf(*at->second)) {
+          if (found.insert(slot).second) open.push_back(slot);
+        }
+      }
+    }
+    return found;
+  }
+
+  std::set<int> SlotsOf(const PatternHop& hop) const {
+    std::set<int> slots = {pattern_.nodes[hop.left].slot, pattern_.nodes[hop.right].slot};
+    AddHopSlots(*hop.relationship, slots);
+    return slots;
+  }
+
+  // A search comes after the hops whose relationships it must avoid, and after what its conditions
+  // read. If only the chain leads there, they would be scanned, with one search for each result.
+  bool ForcesScan(const PathChain& chain) const {
+    std::set<int> needs = needs_;
+    for (const PatternHop& other : pattern_.hops) {
+      for (size_t i = chain.begin; i < chain.end; ++i) {
+        if (MayCollide(HopAt(chain, i), other)) needs.insert(other.relationship->slot);
+      }
+    }
+    std::erase_if(needs, [&chain](int slot) { return chain.inner.contains(slot); });
+    return !needs.empty() && !std::ranges::includes(FoundWithout(chain), needs);
   }
 
   static void Summarize(const PathChain& chain, RelationshipPattern& summary) {

@@ -82,7 +82,8 @@ class Planner {
   PlanPtr PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first = false);
   PlanPtr Test(PlanPtr plan, const std::vector<Conjunct*>& conjuncts);
   PlanPtr TestReady(PlanPtr plan, Match& match, bool all);
-  PlanPtr TestGuards(PlanPtr plan, Match& match, const std::set<int>& given);
+  std::set<int> GivenBy(PlanNode& plan) const;
+  static std::vector<Conjunct*> GuardsOn(Match& match, const std::set<int>& given);
   PlanPtr PlanSeek(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);
@@ -95,7 +96,7 @@ class Planner {
                             const std::vector<Conjunct*>& conditions);
   // planner_quantified.cc
   PlanPtr PlanPaths(PlanPtr plan, const MatchClause& match);
-  PlanPtr PlanSelection(PlanPtr plan, const PathPattern& path);
+  PlanPtr PlanSelection(PlanPtr plan, const std::vector<PatternPart>& parts);
   void PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node);
   // Path searches (planner_search.cc).
   class SearchDraft;

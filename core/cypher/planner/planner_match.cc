@@ -101,17 +101,24 @@ PlanPtr Planner::TestReady(PlanPtr plan, Match& match, bool all) {
   return Test(std::move(plan), ready);
 }
 
+// The variables that a pattern after `plan` is given. Those of a preceding MATCH are no more
+// certain than its own.
+std::set<int> Planner::GivenBy(PlanNode& plan) const {
+  const bool begins_part = As<ArgumentNode>(&plan) != nullptr || As<ProjectNode>(&plan) != nullptr;
+  return begins_part ? bound_ : std::set<int>();
+}
+
 // A guard usually sees only the rows that match the whole pattern. One that reads nothing but
 // `given` does not depend on the match: it is tested as soon as the pattern has its first element,
 // so that it also fails if the rest is not found.
-PlanPtr Planner::TestGuards(PlanPtr plan, Match& match, const std::set<int>& given) {
+std::vector<Conjunct*> Planner::GuardsOn(Match& match, const std::set<int>& given) {
   std::vector<Conjunct*> guards;
   for (Conjunct& conjunct : match.pattern.conjuncts) {
     if (conjunct.guard && !conjunct.done && std::ranges::includes(given, conjunct.needs)) {
       guards.push_back(&conjunct);
     }
   }
-  return Test(std::move(plan), guards);
+  return guards;
 }
 
 // Notes the hop as walked, and returns the slots of the earlier ones that it must differ from.
@@ -323,14 +330,11 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   Match match{DescribePattern(parts, /*derives=*/of_image), {}};
   match.pattern.keys_first = keys_first;
   match.pattern.counted_except = std::exchange(counted_except_, std::nullopt);
-  // The variables of a preceding MATCH are no more certain than those of this one.
-  const bool begins_part =
-      As<ArgumentNode>(plan.get()) != nullptr || As<ProjectNode>(plan.get()) != nullptr;
-  const std::set<int> given = begins_part ? bound_ : std::set<int>();
+  const std::set<int> given = GivenBy(*plan);
   plan = TestReady(std::move(plan), match, false);
   const auto is_bound = [this](const PatternNode& node) { return IsBound(node.slot); };
   if (std::ranges::any_of(match.pattern.nodes, is_bound)) {
-    plan = TestGuards(std::move(plan), match, given);
+    plan = Test(std::move(plan), GuardsOn(match, given));
   }
   std::vector<const PathPattern*> paths;
   for (const PatternPart& part : parts) {
@@ -343,7 +347,8 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   for (const Step& step : steps) {
     plan = PlanStep(std::move(plan), match, step);
     rows_ = step.rows;
-    plan = TestGuards(TestReady(std::move(plan), match, false), match, given);
+    plan = TestReady(std::move(plan), match, false);
+    plan = Test(std::move(plan), GuardsOn(match, given));
     if (&step != &steps.back()) plan = PlanCombine(std::move(plan), step);
   }
   std::vector<const PathPattern*> shortest;

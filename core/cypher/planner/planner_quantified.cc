@@ -13,15 +13,25 @@ PlanPtr Planner::PlanPaths(PlanPtr plan, const MatchClause& match) {
   if (!paths[0]->selector.has_value())
     return PlanPattern(std::move(plan), {{paths, match.where.get()}});
   counted_except_.reset();
-  plan = SearchesFor(*paths[0]) ? PlanPattern(std::move(plan), {{paths, nullptr}})
-                                : PlanSelection(std::move(plan), *paths[0]);
-  return PlanWhere(std::move(plan), match.where.get());
+  std::vector<PatternPart> parts = {{paths, nullptr}};
+  if (match.where == nullptr || !IsPerMatch(*match.where)) {
+    return PlanWhere(PlanSelection(std::move(plan), parts), match.where.get());
+  }
+  // The WHERE follows the selector, except for the guards that do not depend on the match.
+  Match after{DescribePattern({{{}, match.where.get()}}, /*derives=*/false), {}};
+  for (Conjunct* guard : GuardsOn(after, GivenBy(*plan))) {
+    guard->done = true;
+    parts.push_back({{}, guard->expr});
+  }
+  return TestReady(PlanSelection(std::move(plan), parts), after, /*all=*/true);
 }
 
-PlanPtr Planner::PlanSelection(PlanPtr plan, const PathPattern& path) {
+PlanPtr Planner::PlanSelection(PlanPtr plan, const std::vector<PatternPart>& parts) {
+  const PathPattern& path = *parts[0].paths[0];
+  if (SearchesFor(path)) return PlanPattern(std::move(plan), parts);
   auto node = Make<SelectPathsNode>(std::move(plan));
   node->path = &path;
-  node->children.push_back(PlanPattern(ArgumentPlan(&node->argument), {{{&path}, nullptr}}));
+  node->children.push_back(PlanPattern(ArgumentPlan(&node->argument), parts));
   return node;
 }
 
