@@ -125,6 +125,35 @@ const cases = {
     assert.deepEqual(await column('MATCH ()-[r:SPOKE]->() RETURN count(r)'), [200]);
   },
 
+  // Listing the paths of this grid would take years.
+  async pathSearches() {
+    await graph.run(`UNWIND range(0, 7) AS x UNWIND range(0, 7) AS y CREATE (:G {x: x, y: y})`);
+    await graph.run(`MATCH (a:G), (b:G) WHERE [b.x - a.x, b.y - a.y] IN [[0, 1], [1, 0]]
+      CREATE (a)-[:ROAD {km: 1}]->(b)`);
+    // A wall with a gap at its far end.
+    await graph.run('MATCH (n:G {x: 1}) WHERE n.y < 7 SET n:Closed');
+    const at = (x, y) => `(:G {x: ${x}, y: ${y}})`;
+    const [any, passable] = ['((:G)-[:ROAD]-(:G))+', '(()-[:ROAD]-(:!Closed))+'];
+    for (const [text, expected] of [
+      [`MATCH p = SHORTEST 1 ${at(0, 0)} ${any} ${at(7, 7)} RETURN length(p)`, [14]],
+      [`MATCH p = SHORTEST 3 ${at(0, 0)} ${any} ${at(0, 1)} RETURN length(p) AS n ORDER BY n`, [1, 3, 5]],
+      [`MATCH p = ALL SHORTEST ${at(0, 0)} ${any} ${at(3, 3)} RETURN count(p)`, [20]],
+      [`MATCH p = ANY SHORTEST ${at(0, 0)} ${passable} ${at(2, 0)} RETURN length(p)`, [16]],
+      [`MATCH p = ANY SHORTEST ${at(0, 0)} ${passable} ${at(1, 0)} RETURN length(p)`, []],
+      [`MATCH ${at(0, 0)}-[r:ROAD WHERE r.km > 0]-+(b) RETURN count(DISTINCT b)`, [64]],
+      [`MATCH (a:G {x: 0, y: 0}) CALL apoc.path.expandConfig(a, {}) YIELD path
+        RETURN length(path) LIMIT 3`, [0, 1, 1]],
+    ]) {
+      assert.deepEqual(await column(text), expected, text);
+    }
+    // A search sees the writes of its transaction.
+    const tx = graph.beginTransaction();
+    await tx.run('MATCH (n:G {x: 1, y: 2}) REMOVE n:Closed');
+    assert.deepEqual(
+      await column(`MATCH p = ANY SHORTEST ${at(0, 0)} ${passable} ${at(2, 0)} RETURN length(p)`, tx), [6]);
+    await tx.rollback();
+  },
+
   async clocks() {
     const read = `RETURN datetime.transaction().epochMillis AS begun, timestamp() AS statement,
       datetime.realtime().epochMillis AS real, apoc.date.currentTimestamp() AS current`;

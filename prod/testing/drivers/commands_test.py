@@ -41,7 +41,7 @@ class CommandsTest(DriverTestCase):
         cluster.nodes[0].stop()
         self.bolt = cluster.nodes[1].bolt
         eventually("writes succeed", lambda: cluster.attempt("exec", "CREATE ()").returncode == 0)
-        for case in ("relationshipIds", "emptySchema"):
+        for case in ("relationshipIds", "pathSearches", "emptySchema"):
             self.drive(case)
 
     def test_an_index_on_long_values_is_awaited_and_changes_no_result(self):
