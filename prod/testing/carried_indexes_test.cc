@@ -143,8 +143,14 @@ TEST_F(CarriedIndexesTest, ALiveMigrationCarriesThemInBothDirections) {
   ExpectUniqueEmail(target_);
   EXPECT_THAT(Exec(target_, "SHOW INDEXES"), Not(HasSubstr("by_name")));
   Exec(target_, "CREATE INDEX by_age FOR (p:Person) ON (p.age)");
+  Exec(target_, "CREATE FULLTEXT INDEX words FOR (p:Person) ON EACH [p.name]");
   Cli(target_, {"migrate", "status", "--wait-synced"});
   Cli(target_, {"migrate", "rollback"});
+  // The other side might have been a release without analyzer version 2.
+  EXPECT_THAT(Exec(source_,
+                   "SHOW FULLTEXT INDEXES YIELD name, options "
+                   "RETURN name + ' has ' + options.indexConfig.`fulltext.analyzer_version` AS v"),
+              HasSubstr("words has 1"));
   ExpectUniqueEmail(source_);
   EXPECT_THAT(Exec(source_, "SHOW INDEXES"), HasSubstr("by_age"));
 }
