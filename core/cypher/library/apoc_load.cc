@@ -75,28 +75,38 @@ constexpr char kReadItems[] =
     "'the file has an item that is neither a node nor a relationship', []) "
     "WITH item, coalesce(item.properties, {}) AS p "
     "RETURN collect({type: item.type, id: item.id, labels: item.labels, label: item.label, "
-    "start: item.start.id, end: item.end.id, properties: apoc.map.fromPairs([k IN keys(p) | "
+    "start: item.start.id, end: item.end.id, startLabels: item.start.labels, "
+    "endLabels: item.end.labels, properties: apoc.map.fromPairs([k IN keys(p) | "
     "[k, CASE WHEN p[k] IS :: MAP NOT NULL THEN point(apoc.map.clean(p[k], [], [])) ELSE p[k] "
     "END]])})";
+// An id need only be unique among the nodes with the same labels.
+#define GRAPHDB_IMPORT_KEY(id, labels) \
+  "apoc.convert.toJson([toString(" id "), apoc.coll.sort(apoc.convert.toList(" labels "))])"
 constexpr char kCreateNodes[] =
     "UNWIND $0 AS item WITH item WHERE item.type = 'node' "
     "CREATE (n:$(coalesce(item.labels, []))) SET n = item.properties "
     "SET n[coalesce(toStringOrNull($1.importIdName), 'neo4jImportId')] = CASE WHEN "
     "toBoolean($1.cleanup) THEN null ELSE item.id END "
-    "RETURN count(*), apoc.map.fromPairs(collect([toString(item.id), n]))";
+    "RETURN count(*), apoc.map.fromPairs(collect([toString(item.id), n])), "
+    "apoc.map.fromPairs(collect([" GRAPHDB_IMPORT_KEY("item.id", "item.labels") ", n]))";
 constexpr char kCreateRelationships[] =
-    "UNWIND $0 AS item WITH item WHERE item.type = 'relationship' "
-    "WITH item, $1[toString(item.start)] AS a, $1[toString(item.end)] AS b "
+    "UNWIND $0 AS item WITH item WHERE item.type = 'relationship' WITH item, "
+    "coalesce($2[" GRAPHDB_IMPORT_KEY("item.start", "item.startLabels") "], "
+    "$1[toString(item.start)]) AS a, "
+    "coalesce($2[" GRAPHDB_IMPORT_KEY("item.end", "item.endLabels") "], "
+    "$1[toString(item.end)]) AS b "
     "CALL apoc.util.validate(a IS NULL OR b IS NULL, 'the file lacks a node of the relationship "
     "%s', [item.id]) CREATE (a)-[r:$(item.label)]->(b) SET r = item.properties RETURN count(*)";
+#undef GRAPHDB_IMPORT_KEY
 
 Task<absl::Status> ImportJson(ProcedureCall& call) {
   using Table = ProcedureCall::Table;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Table read, co_await call.Query(kReadItems, call[0]));
   const Datum& items = read.rows[0][0];
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Table nodes, co_await call.Query(kCreateNodes, items, call[1]));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Table relationships,
-                              co_await call.Query(kCreateRelationships, items, nodes.rows[0][1]));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const Table relationships,
+      co_await call.Query(kCreateRelationships, items, nodes.rows[0][1], nodes.rows[0][2]));
   co_return call.Yield({call[0], nodes.rows[0][0], relationships.rows[0][0]});
 }
 

@@ -41,9 +41,11 @@ constexpr BuiltinProcedure kApocStatementsProcedures[] = {
      "toInteger(x) END AS id MATCH (n) WHERE id(n) = id RETURN n"},
     {"apoc.nodes.link(nodes :: LIST<NODE>, type :: STRING, config = {} :: MAP)",
      ProcedureMode::kWrite, "Connects each node to the next. The config may have avoidDuplicates.",
-     "UNWIND range(1, size($0) - 1) AS i WITH $0[i - 1] AS a, $0[i] AS b WHERE NOT "
-     "(coalesce(toBoolean($2.avoidDuplicates), false) AND exists { (a)-[:$($1)]->(b) }) "
-     "CREATE (a)-[:$($1)]->(b)"},
+     "WITH coalesce(toBoolean($2.avoidDuplicates), false) AS once, range(1, size($0) - 1) AS steps "
+     "CALL (once, steps) { UNWIND steps AS i WITH $0[i - 1] AS a, $0[i] AS b WHERE NOT once "
+     "CREATE (a)-[:$($1)]->(b) } "
+     "UNWIND steps AS i WITH $0[i - 1] AS a, $0[i] AS b WHERE once AND a <> b "
+     "MERGE (a)-[:$($1)]-(b)"},
 };
 
 #undef GRAPHDB_NEIGHBORS

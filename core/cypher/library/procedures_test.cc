@@ -135,6 +135,7 @@ TEST(ProceduresTest, MetaObeysItsConfigAndTheSchema) {
       {{"relTypeProperties({includeLabels: ['P']}) YIELD targetNodeLabels, propertyName",
         "['Bike'] | null; ['Car', 'Old'] | 'w'"},
        {"relTypeProperties({includeRels: ['SELLS']}) YIELD relType", "':`SELLS`'"},
+       {"relTypeProperties({excludeRels: ['OWNS']}) YIELD relType", "':`SELLS`'"},
        {"relTypeProperties({excludeLabels: ['P']}) YIELD relType", "':`SELLS`'"},
        {"nodeTypeProperties({labels: ['P']}) YIELD propertyName, mandatory",
         "'j' | false; 'k' | true"},
@@ -223,9 +224,23 @@ TEST(ProceduresTest, AnOptionWorksOrWarns) {
       {{"apoc.path.subgraphNodes(n, {maxLevel: 1, maxlevel: 1}) YIELD node FINISH",
         "warning: apoc.path.subgraphNodes ignores the option 'maxlevel'; SHOW PROCEDURES "
         "describes the options that it has"},
+       {"apoc.path.expandConfig(n, {bfs: false, sequence: '*, >', beginSequenceAtStart: true, "
+        "optional: true, uniqueness: 'NODE_LEVEL', endNodes: [n]}) YIELD path FINISH",
+        ""},
+       {"apoc.paths.toJsonTree([], true, {nodes: {}, rels: {}, sortPaths: false}) YIELD value "
+        "FINISH",
+        ""},
        {"apoc.atomic.add(n, 'k', 1) YIELD newValue FINISH",
         "warning: apoc.atomic.add has changed nothing, because the property 'k' is "
         "missing; give it a first value with SET"}});
+}
+
+TEST(ProceduresTest, LinkAvoidsDuplicatesInEitherDirection) {
+  ExpectOutcomes(
+      "CREATE (a {k: 1})<-[:T]-(b {k: 2}), (c {k: 3}) WITH * "
+      "CALL apoc.nodes.link([a, b, c, c, b], 'T', ",
+      {{"{}", "12; 21; 23; 32; 33"}, {"{avoidDuplicates: true}", "21; 23"}},
+      ") ;; MATCH (x)-->(y) RETURN x.k * 10 + y.k AS k ORDER BY k");
 }
 
 TEST(ProceduresTest, ElementsKeepTheirOrder) {

@@ -134,6 +134,12 @@ class MoveTest(unittest.TestCase):
         (self.folder / "g.json").write_text("\n".join(map(json.dumps, chain)))
         self.assertEqual(node.json("exec", "CALL apoc.import.json('g.json')")["rows"],
                          [["g.json", 5000, 4999]])
+        ends = [{"id": 7, "labels": [label]} for label in ("From", "To")]
+        twins = [{"type": "node", **end} for end in ends] + [
+            {"type": "relationship", "label": "TWIN", "start": ends[0], "end": ends[1]}]
+        (self.folder / "g.json").write_text("\n".join(map(json.dumps, twins)))
+        node.cli("exec", "CALL apoc.import.json('g.json')")
+        self.assertEqual(node.value("MATCH (:From)-[r:TWIN]->(:To) RETURN count(r)"), 1)
 
 
 if __name__ == "__main__":
