@@ -70,7 +70,13 @@ Task<absl::Status> QueryText(ProcedureCall& call) {
   if (!query.ok()) co_return SearchError(call, query.status());
   txn::TermSearch search{std::move(index), query->patterns};
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto parts, co_await ReadPostings(call, std::move(search)));
-  const absl::StatusOr<std::vector<text::Hit>> hits = text::Rank(*query, parts);
+  absl::Status stopped;
+  const text::CountSteps count = [&](uint64_t steps) {
+    return stopped = CountWork(call.eval(), steps);
+  };
+  const absl::StatusOr<std::vector<text::Hit>> hits =
+      text::Rank(*query, parts, text::kRankingStepsMax, count);
+  GRAPHDB_CO_RETURN_IF_ERROR(stopped);
   if (!hits.ok()) co_return SearchError(call, hits.status());
   const size_t first = std::min(hits->size(), static_cast<size_t>(skip));
   co_return co_await YieldHits(

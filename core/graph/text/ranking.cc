@@ -126,12 +126,14 @@ class PhraseMatcher {
 
 class Ranker {
  public:
-  Ranker(const Query& query, uint64_t steps_max) : query_(query), steps_max_(steps_max) {}
+  Ranker(const Query& query, uint64_t steps_max, const CountSteps& count)
+      : query_(query), steps_max_(steps_max), count_(count) {}
 
   absl::Status Load(const std::vector<Postings>& parts) {
     totals_.resize(2 * graph::kIndexPropertiesMax);
     auto list = lists_.end();
     for (const Postings& part : parts) {
+      if (count_) GRAPHDB_RETURN_IF_ERROR(count_(part.packed.size() / sizeof(Occurrences)));
       AddTotals(part.totals, 1, &totals_);
       GRAPHDB_RETURN_IF_ERROR(part.ForEach([&](const Posting& posting) {
         if (list == lists_.end() || list->first != posting.key) {
@@ -141,6 +143,7 @@ class Ranker {
       }));
     }
     for (auto& [key, one] : lists_) {
+      if (count_) GRAPHDB_RETURN_IF_ERROR(count_(one.size()));
       absl::c_sort(one, [](const Occurrences& a, const Occurrences& b) { return a.id < b.id; });
     }
     return absl::OkStatus();
@@ -151,12 +154,18 @@ class Ranker {
         Hits hits, clause.kind == Clause::Kind::kGroup ? OfGroup(clause) : OfLeaf(clause));
     for (Hit& hit : hits) hit.score *= clause.boost;
     steps_ += hits.size();
-    if (steps_ <= steps_max_) return hits;
+    if (MayGoOn()) return hits;
+    GRAPHDB_RETURN_IF_ERROR(stopped_);
     return absl::ResourceExhaustedError(absl::StrCat("limit fulltext.steps_max (", steps_max_,
                                                      ") is exceeded; use fewer or rarer terms"));
   }
 
  private:
+  bool MayGoOn() {
+    if (count_ && stopped_.ok()) stopped_ = count_(steps_ - std::exchange(counted_, steps_));
+    return stopped_.ok() && steps_ <= steps_max_;
+  }
+
   // With a required clause, the optional ones only add to the score.
   absl::StatusOr<Hits> OfGroup(const Clause& group) {
     Hits hits;
@@ -218,7 +227,7 @@ class Ranker {
     PhraseMatcher matcher(phrase);
     const absl::Span<const Occurrences> candidates = lists[0];
     for (const Occurrences& candidate : candidates) {
-      if (steps_ > steps_max_) return;
+      if (!MayGoOn()) return;
       const auto reaches = [&candidate](absl::Span<const Occurrences>& list) {
         while (!list.empty() && list[0].id < candidate.id) list.remove_prefix(1);
         return !list.empty() && list[0].id == candidate.id;
@@ -243,6 +252,7 @@ class Ranker {
     for (auto it = lists_.lower_bound(keys.begin); it != lists_.end() && it->first < keys.end;
          ++it) {
       steps_ += it->first.size();
+      if (!MayGoOn()) return;
       const std::optional<double> weight = test.Weigh(it->first);
       if (!weight.has_value()) continue;
       terms.emplace_back(&it->second, *weight);
@@ -269,7 +279,10 @@ class Ranker {
 
   const Query& query_;
   const uint64_t steps_max_;
+  const CountSteps& count_;
   uint64_t steps_ = 0;
+  uint64_t counted_ = 0;  // the steps that count_ knows of
+  absl::Status stopped_;
   Totals totals_;
   std::map<absl::string_view, List> lists_;  // by term key
 };
@@ -277,8 +290,8 @@ class Ranker {
 }  // namespace
 
 absl::StatusOr<std::vector<Hit>> Rank(const Query& query, const std::vector<Postings>& parts,
-                                      uint64_t steps_max) {
-  Ranker ranker(query, steps_max);
+                                      uint64_t steps_max, const CountSteps& count) {
+  Ranker ranker(query, steps_max, count);
   GRAPHDB_RETURN_IF_ERROR(ranker.Load(parts));
   GRAPHDB_ASSIGN_OR_RETURN(Hits hits, ranker.Evaluate(query.root));
   absl::c_sort(hits, IsBetter);

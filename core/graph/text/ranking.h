@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -27,9 +28,13 @@ inline bool IsBetter(const Hit& a, const Hit& b) {
   return a.score != b.score ? a.score > b.score : a.id < b.id;
 }
 
+// Is told of steps that have been taken. An error ends the ranking.
+using CountSteps = std::function<absl::Status(uint64_t steps)>;
+
 // `parts` have all postings of the query's patterns. Returns the matches, the best one first.
 // kResourceExhausted names the limit.
 absl::StatusOr<std::vector<Hit>> Rank(const Query& query, const std::vector<Postings>& parts,
-                                      uint64_t steps_max = kRankingStepsMax);
+                                      uint64_t steps_max = kRankingStepsMax,
+                                      const CountSteps& count = nullptr);
 
 }  // namespace graphdb::text

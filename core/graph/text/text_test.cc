@@ -61,8 +61,8 @@ class QueryTest : public testing::Test {
   QueryTest() { index_.analyzer = "standard"; }
 
   // Each document is a part of its own, in descending order.
-  absl::StatusOr<std::vector<Hit>> Search(absl::string_view text,
-                                          uint64_t steps = kRankingStepsMax) {
+  absl::StatusOr<std::vector<Hit>> Search(absl::string_view text, uint64_t steps = kRankingStepsMax,
+                                          const CountSteps& count = nullptr) {
     const absl::StatusOr<Query> query = ParseQuery(text, index_);
     if (!query.ok()) return query.status();
     Analyzer analyzer(index_.analyzer, index_.analyzer_version);
@@ -71,7 +71,7 @@ class QueryTest : public testing::Test {
       parts.emplace_back().Add(id, DocumentOf(analyzer, index_.properties, documents_[id - 1]),
                                *TermSelector::Of(query->patterns));
     }
-    return Rank(*query, parts, steps);
+    return Rank(*query, parts, steps, count);
   }
 
   std::string Found(absl::string_view text) {
@@ -180,6 +180,13 @@ TEST_F(QueryTest, Limits) {
   EXPECT_EQ(Found(repeated(kQueryDepthMax, "(") + "box" + repeated(kQueryDepthMax, ")")), "3");
   EXPECT_THAT(Found(repeated(kQueryDepthMax + 1, "(")), HasSubstr("query_depth_max"));
   EXPECT_THAT(Search("fox dog", 5).status().ToString(), HasSubstr("steps_max"));
+  uint64_t counted = 0;
+  const auto stops = [&counted](uint64_t steps) {
+    return (counted += steps) > 200 ? absl::CancelledError("stopped") : absl::OkStatus();
+  };
+  EXPECT_EQ(Search(repeated(kQueryTermsMax, "box "), kRankingStepsMax, stops).status().message(),
+            "stopped");
+  EXPECT_LT(counted, 300u);
 }
 
 }  // namespace
