@@ -20,15 +20,18 @@ namespace library {
 namespace {
 
 template <typename Keep>
-DatumList Filtered(const DatumList& items, Keep keep) {
+Result Filtered(EvalContext& context, const DatumList& items, Keep keep) {
   DatumList kept;
-  std::copy_if(items.begin(), items.end(), std::back_inserter(kept), std::move(keep));
-  return kept;
+  for (const Datum& item : items) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
+    if (keep(item)) kept.push_back(item);
+  }
+  return Datum::List(std::move(kept));
 }
 
-DatumList Distinct(const DatumList& items) {
+Result Distinct(EvalContext& context, const DatumList& items) {
   ValueSet seen;
-  return Filtered(items, [&seen](const Datum& item) { return seen.Insert(item); });
+  return Filtered(context, items, [&seen](const Datum& item) { return seen.Insert(item); });
 }
 
 DatumList Joined(DatumList first, const DatumList& second) {
@@ -36,16 +39,21 @@ DatumList Joined(DatumList first, const DatumList& second) {
   return first;
 }
 
-DatumList Without(const DatumList& items, const DatumList& others, bool inverted = false) {
-  const ValueSet unwanted(others);
-  return Filtered(items, [&](const Datum& item) { return unwanted.Contains(item) == inverted; });
+Result Without(EvalContext& context, const DatumList& items, const DatumList& others,
+               bool inverted = false) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ValueSet unwanted, ValueSet::Of(context, others));
+  return Filtered(context, items,
+                  [&](const Datum& item) { return unwanted.Contains(item) == inverted; });
 }
 
 // Each distinct item, and how often it occurs.
-std::vector<std::pair<Datum, size_t>> Tally(const DatumList& items) {
+using ItemCounts = std::vector<std::pair<Datum, size_t>>;
+
+absl::StatusOr<ItemCounts> Tally(EvalContext& context, const DatumList& items) {
   ValueSet seen;
-  std::vector<std::pair<Datum, size_t>> counts;
+  ItemCounts counts;
   for (const Datum& item : items) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
     const size_t number = seen.Number(item);
     if (number == counts.size()) counts.emplace_back(item, 0);
     ++counts[number].second;
@@ -55,8 +63,9 @@ std::vector<std::pair<Datum, size_t>> Tally(const DatumList& items) {
 
 bool IsBefore(const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; }
 
-Result ToSet(EvalContext&, const Datum* args, size_t) {
-  return args[0].is_null() ? Datum() : Datum::List(Distinct(ConvertedToList(args[0])));
+Result ToSet(EvalContext& context, const Datum* args, size_t) {
+  if (args[0].is_null()) return Datum();
+  return Distinct(context, ConvertedToList(args[0]));
 }
 
 // If one list is null, the result is the other one as it is.
@@ -69,28 +78,28 @@ Result OfBothLists(EvalContext& context, const Datum* args, size_t count) {
 Result UnionAll(EvalContext&, const Datum* args, size_t) {
   return Datum::List(Joined(args[0].list(), args[1].list()));
 }
-Result Union(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Distinct(Joined(args[0].list(), args[1].list())));
+Result Union(EvalContext& context, const Datum* args, size_t) {
+  return Distinct(context, Joined(args[0].list(), args[1].list()));
 }
-Result RemoveAll(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Without(args[0].list(), ItemsOf(args[1])));
+Result RemoveAll(EvalContext& context, const Datum* args, size_t) {
+  return Without(context, args[0].list(), ItemsOf(args[1]));
 }
-Result Subtract(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Distinct(Without(args[0].list(), ItemsOf(args[1]))));
+template <bool kInSecond>
+Result DistinctOfFirst(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum kept,
+                           Without(context, ItemsOf(args[0]), ItemsOf(args[1]), kInSecond));
+  return Distinct(context, kept.list());
 }
-Result Intersection(EvalContext&, const Datum* args, size_t) {
-  return Datum::List(Distinct(Without(ItemsOf(args[0]), ItemsOf(args[1]), /*inverted=*/true)));
-}
-Result Disjunction(EvalContext&, const Datum* args, size_t) {
-  const DatumList first = ItemsOf(args[0]);
-  const DatumList second = ItemsOf(args[1]);
-  return Datum::List(Distinct(Joined(Without(first, second), Without(second, first))));
+Result Disjunction(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum first, Without(context, args[0].list(), args[1].list()));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum second, Without(context, args[1].list(), args[0].list()));
+  return Distinct(context, Joined(first.list(), second.list()));
 }
 
 template <bool kMean>
 Result Sum(EvalContext&, const Datum* args, size_t) {
-  const DatumList numbers =
-      Filtered(args[0].list(), [](const Datum& item) { return item.is_number(); });
+  DatumList numbers = args[0].list();
+  std::erase_if(numbers, [](const Datum& item) { return !item.is_number(); });
   if (numbers.empty()) return Datum();
   double sum = 0;
   for (const Datum& number : numbers) sum += number.number();
@@ -133,9 +142,9 @@ Result Extreme(EvalContext&, const Datum* args, size_t) {
   return best;
 }
 
-Result Sort(EvalContext&, const Datum* args, size_t) {
+Result Sort(EvalContext& context, const Datum* args, size_t) {
   DatumList items = ItemsOf(args[0]);
-  std::stable_sort(items.begin(), items.end(), IsBefore);
+  GRAPHDB_RETURN_IF_ERROR(SortCounted(context, items, IsBefore));
   return Datum::List(std::move(items));
 }
 
@@ -146,6 +155,7 @@ Result SortedByKeys(EvalContext& context, const DatumList& items, const DatumLis
   std::vector<std::pair<DatumList, Datum>> rows;
   absl::Status missing;
   for (const Datum& item : items) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, keys.size()));
     DatumList& values = rows.emplace_back(DatumList(), item).first;
     for (const Datum& key : keys) {
       Result value = PropertyOf(item, absl::StripPrefix(key.string(), "^"), context);
@@ -154,14 +164,15 @@ Result SortedByKeys(EvalContext& context, const DatumList& items, const DatumLis
     }
   }
   GRAPHDB_RETURN_IF_ERROR(missing);
-  std::stable_sort(rows.begin(), rows.end(), [&keys](const auto& a, const auto& b) {
+  const auto less = [&keys](const auto& a, const auto& b) {
     for (size_t i = 0; i < keys.size(); ++i) {
       const int order = OrderCompare(a.first[i], b.first[i]);
       const bool one_is_null = a.first[i].is_null() || b.first[i].is_null();
       if (order != 0) return ((order < 0) != one_is_null) == (keys[i].string()[0] == '^');
     }
     return false;
-  });
+  };
+  GRAPHDB_RETURN_IF_ERROR(SortCounted(context, rows, less));
   DatumList sorted;
   sorted.reserve(rows.size());
   for (auto& [values, item] : rows) sorted.push_back(std::move(item));
@@ -193,21 +204,30 @@ Result IndexOf(EvalContext&, const Datum* args, size_t) {
   return place == items.size() || args[1].is_null() ? Datum::Integer(-1) : Count(place);
 }
 
+// Unlike IN, it finds null and NaN, also within a list or map.
 Result Contains(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_list()) return Datum::Boolean(false);
-  GRAPHDB_ASSIGN_OR_RETURN(const Ternary found, ListContains(args[0], args[1], context));
+  const Datum& value = args[1];
+  if (Equals(value, value) != Ternary::kTrue) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, args[0]));
+    return Datum::Boolean(PlaceOf(args[0].list(), value) < args[0].list().size());
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const Ternary found, ListContains(args[0], value, context));
   return Datum::Boolean(found == Ternary::kTrue);
 }
 
-Result ContainsAll(EvalContext&, const Datum* args, size_t) {
-  return Datum::Boolean(!ItemsOf(args[0]).empty() && args[1].is_list() &&
-                        Without(args[1].list(), args[0].list()).empty());
+Result ContainsAll(EvalContext& context, const Datum* args, size_t) {
+  if (args[0].is_null() || args[0].list().empty() || args[1].is_null())
+    return Datum::Boolean(false);
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum missing, Without(context, args[1].list(), args[0].list()));
+  return Datum::Boolean(missing.list().empty());
 }
 
 template <bool kDifferent>
-Result AreDifferent(EvalContext&, const Datum* args, size_t) {
+Result AreDifferent(EvalContext& context, const Datum* args, size_t) {
   if (args[0].is_null()) return Datum::Boolean(false);
-  return Datum::Boolean((ValueSet(args[0].list()).size() == args[0].list().size()) == kDifferent);
+  GRAPHDB_ASSIGN_OR_RETURN(const ValueSet distinct, ValueSet::Of(context, args[0].list()));
+  return Datum::Boolean((distinct.size() == args[0].list().size()) == kDifferent);
 }
 
 Result IsEqualCollection(EvalContext& context, const Datum* args, size_t count) {
@@ -217,30 +237,39 @@ Result IsEqualCollection(EvalContext& context, const Datum* args, size_t count) 
   return Datum::Boolean(OrderCompare(first, second) == 0);
 }
 
-Result Occurrences(EvalContext&, const Datum* args, size_t) {
-  return Count(Without(ItemsOf(args[0]), {args[1]}, /*inverted=*/true).size());
+Result Occurrences(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum same, Without(context, ItemsOf(args[0]),
+                                                     DatumList(1, args[1]), /*inverted=*/true));
+  return Count(same.list().size());
 }
 
-Result Duplicates(EvalContext&, const Datum* args, size_t) {
+Result Duplicates(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ItemCounts tally, Tally(context, ItemsOf(args[0])));
   DatumList repeated;
-  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) {
+  for (const auto& [item, count] : tally) {
     if (count > 1) repeated.push_back(item);
   }
   return Datum::List(std::move(repeated));
 }
 
 template <size_t kLeast>
-Result Frequencies(EvalContext&, const Datum* args, size_t) {
+Result Frequencies(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ItemCounts tally, Tally(context, ItemsOf(args[0])));
   DatumList entries;
-  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) {
+  for (const auto& [item, count] : tally) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     if (count >= kLeast) entries.push_back(Datum::Map({{"item", item}, {"count", Count(count)}}));
   }
   return Datum::List(std::move(entries));
 }
 
-Result FrequenciesAsMap(EvalContext&, const Datum* args, size_t) {
+Result FrequenciesAsMap(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ItemCounts tally, Tally(context, ItemsOf(args[0])));
   DatumMap counts;
-  for (const auto& [item, count] : Tally(ItemsOf(args[0]))) counts[JavaText(item)] = Count(count);
+  for (const auto& [item, count] : tally) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
+    counts[JavaText(item)] = Count(count);
+  }
   return Datum::Map(std::move(counts));
 }
 
@@ -360,6 +389,7 @@ Result Sample(EvalContext& context, DatumList items, size_t count, bool repeats)
   GRAPHDB_RETURN_IF_ERROR(AllowItems(context, count));
   DatumList chosen;
   while (chosen.size() < count) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
     Datum& item = items[drawn % items.size()];
     chosen.push_back(item);
@@ -425,7 +455,7 @@ constexpr FunctionSpec kApocCollFunctions[] = {
          "The list with several values inserted at a position.", InsertAll),
     Apoc(
         "apoc.coll.intersection(list1 :: LIST<ANY> | NULL, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
-        "The distinct items that are in both lists.", Intersection),
+        "The distinct items that are in both lists.", DistinctOfFirst<true>),
     Apoc("apoc.coll.isEqualCollection(coll :: LIST<ANY> | NULL, values :: LIST<ANY> | NULL) :: "
          "BOOLEAN",
          "Whether both lists have the same items equally often, in any order.", IsEqualCollection),
@@ -472,7 +502,8 @@ constexpr FunctionSpec kApocCollFunctions[] = {
     Apoc("apoc.coll.sortNodes(coll :: LIST<NODE> | NULL, prop :: STRING) :: LIST<ANY>",
          "Sorts nodes by a property, in descending order unless ^ precedes its name.", SortByKey),
     Apoc("apoc.coll.subtract(list1 :: LIST<ANY>, list2 :: LIST<ANY> | NULL) :: LIST<ANY>",
-         "The distinct items of the first list that are not in the second.", Subtract),
+         "The distinct items of the first list that are not in the second.",
+         DistinctOfFirst<false>),
     Apoc("apoc.coll.sum(coll :: LIST<INTEGER | FLOAT | NULL>) :: FLOAT",
          "The sum of the numbers, or null if there are none.", Sum<false>),
     Apoc("apoc.coll.sumLongs(coll :: LIST<INTEGER | FLOAT>) :: INTEGER",

@@ -1,7 +1,9 @@
 // apoc.convert: JSON, and conversions between types.
+#include <array>
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
@@ -42,7 +44,11 @@ template <Datum::Kind kKind>
 Result FromJson(EvalContext& context, const Datum* args, size_t) {
   const absl::string_view call =
       kKind == Datum::Kind::kMap ? "apoc.convert.fromJsonMap" : "apoc.convert.fromJsonList";
-  GRAPHDB_ASSIGN_OR_RETURN(Datum value, Parsed(context, call, args[0], args + 1));
+  // As a search at any depth, .a could only give a list, so for a map it means $.a.
+  const bool is_rooted = kKind == Datum::Kind::kMap && absl::StartsWith(args[1].string(), ".");
+  const std::array<Datum, 2> selection = {is_rooted ? Text("$" + args[1].string()) : args[1],
+                                          args[2]};
+  GRAPHDB_ASSIGN_OR_RETURN(Datum value, Parsed(context, call, args[0], selection.data()));
   if (value.is_null() || value.kind() == kKind) return value;
   return InvalidArgument(
       call, absl::StrCat("the JSON is ", WithArticle(value.kind()), ", not ", WithArticle(kKind)));

@@ -83,6 +83,10 @@ apoc.coll.combinations([4, 5], 1, 2) => [[4], [5], [4, 5]]
 [apoc.coll.runningTotal([0.5, 1.5, 2]), apoc.coll.runningTotal([])] => [[0.5, 2, 4], null]
 [apoc.coll.zip([4], []), apoc.coll.zip([4, 5], [6])] => [[], [[4, 6], [5, null]]]
 [apoc.coll.min([null, 4, 'a', 2.5]), apoc.coll.max(['a', 4, 'b'])] => [2.5, 'b']
+[apoc.coll.contains([[null]], [null]), apoc.coll.contains([0 / 0.0], 0 / 0.0)] => [true, true]
+apoc.coll.sort([i IN range(0, 4999) | i * 7 % 5000]) = range(0, 4999) => true
+[m IN apoc.coll.sortMaps([i IN range(0, 2999) | {i: i, k: i % 2}], '^k') | m.i]
+ = range(0, 2999, 2) + range(1, 2999, 2) => true
 apoc.coll.dropDuplicateNeighbors([null, 4, null, null]) => [4, null]
 apoc.coll.frequenciesAsMap([['a'], ['a']]) => {`[a]`: 2}
 apoc.map.clean({a: 0, b: false, c: 1}, [], ['0', 'false']) => {c: 1}
@@ -132,6 +136,21 @@ size(apoc.text.format('%2000s', ['a'])) => 2000
 )~");
 }
 
+// The texts have many chunks, which end at different places within the repeated part.
+TEST(ApocFunctionsTest, ALongTextGivesWhatItsPartsGive) {
+  for (const std::string call : {"apoc.text.clean(", "apoc.text.swapCase(", "normalize(",
+                                 "apoc.text.urlencode(", "apoc.text.upperCamelCase("}) {
+    ExpectApocResults(absl::StrCat(call, "apoc.text.repeat(t, 3000)) = apoc.text.repeat(", call,
+                                   "t), 3000) => true"),
+                      "WITH 'ΟΔΟΣ ΑΣ.Α u\\u0323\\u0308 \\u1100\\u1161\\u11a8 ' AS t RETURN ");
+  }
+  // FIPS 180 has the digest of a million letters a.
+  ExpectApocResults(R"~(
+apoc.util.sha1([apoc.text.repeat('a', 999999), 'a']) => '34aa973cd4c4daa4f61eeb2bdbad27316534016f'
+apoc.text.indexOf(apoc.text.repeat('ä', 9000) + 'x', 'x') => 9000
+)~");
+}
+
 TEST(ApocFunctionsTest, DigestsTakeTheTextsThatJavaGives) {
   ExpectApocResults(R"~(
 apoc.util.md5([['a', null, [1.0]]]) = apoc.util.md5(['[a, , [1.0]]']) => true
@@ -153,6 +172,15 @@ apoc.convert.fromJsonList('["\\q\\n", -0.5e1, 18446744073709551616] more') =>
  ['q\n', -5.0, 18446744073709551616.0]
 apoc.convert.fromJsonList('["\\' + 'ud83d\\' + 'ude00"]') => ['😀']
 apoc.convert.fromJsonList('[1,]') => !not valid JSON, at byte 4
+apoc.convert.fromJsonMap('{a: 1, /* c */ b: ?}') => !not valid JSON, at byte 19
+apoc.convert.fromJsonList("[null, 1e999, 'a\"b', Infinity, null]")
+ => [null, 1 / 0.0, 'a"b', 1 / 0.0, null]
+apoc.convert.fromJsonList('["\\' + 'ud83dx"]') => ['\ufffdx']
+apoc.convert.fromJsonList('[{"a":1}]', '.a') => [1]
+apoc.convert.fromJsonMap('{"a":{"b":1}}', '.a') => {b: 1}
+[apoc.json.path('12,3'), apoc.json.path('{"it\'s": 1}', "$['it's']")] => [12, 1]
+apoc.convert.fromJsonList("['a' 1]") => !not valid JSON
+apoc.convert.fromJsonList('[1 2]') => !not valid JSON
 apoc.convert.fromJsonList('[01]') => !not valid JSON
 apoc.convert.fromJsonList('["a') => !not valid JSON
 apoc.convert.fromJsonList(apoc.text.repeat('[', 9999)) => !nesting_depth_max
@@ -180,6 +208,10 @@ TEST(ApocFunctionsTest, JsonPaths) {
 '$..items[?(@.name in ["ink", "x"])].price') => [8]
 '$..items[?("b" in @.tags)].price') => [3]
 '$..items[?(@.tags empty true)].price') => [8]
+'$..items[?(@.tags subsetof ["a", "x"])].price') => [8]
+'$..items[?(@.tags anyof ["a", "x"])].price') => [3]
+'$..items[?(@.tags noneof ["a", "x"])].price') => [8]
+'$..items[?(@.name contains "n" && @.name size 3)].price') => [3, 8]
 '$..items[?(@.tags.length() == 2)].price') => [3]
 '$..tags[?(@ == "a")]') => ['a']
 '$.shop.items[?(@.price == 0)]') => []
@@ -315,6 +347,34 @@ apoc.convert.toTree(null) YIELD value RETURN value => {}
 )~",
                     "MATCH p = (:Tree)-[*]-(n) WITH p ORDER BY n.name = 'owl' DESC, length(p) "
                     "WITH collect(p) AS paths CALL ");
+}
+
+// A function that counted all its work beforehand would be interrupted only a few times.
+TEST(ApocFunctionsTest, LongCallsCanBeStoppedAsTheyGo) {
+  MemoryGraph graph;
+  const DatumList arguments =
+      RunQuery(graph, "RETURN apoc.text.repeat('Ab a ', 40000), range(1, 150000)")
+          .value()
+          .rows.at(0);
+  for (const char* call :
+       {"apoc.text.clean(t)", "apoc.text.snakeCase(t)", "apoc.text.swapCase(t)", "normalize(t)",
+        "apoc.text.slug(t)", "apoc.text.random(size(t))", "apoc.util.md5([t])", "split(t, ' ')",
+        "apoc.text.replace(t, 'a', '')", "apoc.convert.toJson(t)", "apoc.coll.sort(l)",
+        "apoc.coll.toSet(l)", "apoc.coll.frequencies(l)", "apoc.map.fromValues(l)",
+        "apoc.json.path('[\"' + apoc.text.repeat(t, 20) + '\"]')",
+        "apoc.json.path(apoc.convert.toJson([l[..500]]), '$[?(@ subsetof @)]')"}) {
+    size_t interrupts = 0;
+    RunOptions options;
+    options.execute.interrupt = [&interrupts](uint64_t) {
+      ++interrupts;
+      return absl::OkStatus();
+    };
+    options.parameters = {{"t", arguments[0]}, {"l", arguments[1]}};
+    const auto result =
+        RunQuery(graph, absl::StrCat("WITH $t AS t, $l AS l RETURN ", call), options);
+    ASSERT_TRUE(result.ok()) << call << ": " << result.status();
+    EXPECT_GE(interrupts, 12u) << call;
+  }
 }
 
 TEST(ApocFunctionsTest, AnUnknownOptionGivesANotification) {

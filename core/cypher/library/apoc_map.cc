@@ -18,45 +18,56 @@ namespace {
 
 DatumMap EntriesOrNone(const Datum& map) { return map.is_null() ? DatumMap() : map.map(); }
 
-void SetPairs(const DatumList& pairs, DatumMap& map) {
+// A key that is null is passed over.
+absl::Status PutMapEntry(EvalContext& context, const Datum& key, Datum value, DatumMap& map) {
+  if (!key.is_null()) map[JavaText(key)] = std::move(value);
+  return CountVisit(context, key);
+}
+
+absl::Status SetPairs(EvalContext& context, const DatumList& pairs, DatumMap& map) {
   for (const Datum& pair : pairs) {
     const DatumList& items = pair.list();
-    if (items.empty() || items[0].is_null()) continue;
-    map[JavaText(items[0])] = items.size() > 1 ? items[1] : Datum();
+    if (items.empty()) continue;
+    GRAPHDB_RETURN_IF_ERROR(
+        PutMapEntry(context, items[0], items.size() > 1 ? items[1] : Datum(), map));
   }
+  return absl::OkStatus();
 }
 
-void SetAlternating(const DatumList& items, DatumMap& map) {
+absl::Status SetAlternating(EvalContext& context, const DatumList& items, DatumMap& map) {
   for (size_t i = 0; i < items.size(); i += 2) {
-    if (!items[i].is_null())
-      map[JavaText(items[i])] = i + 1 < items.size() ? items[i + 1] : Datum();
+    GRAPHDB_RETURN_IF_ERROR(
+        PutMapEntry(context, items[i], i + 1 < items.size() ? items[i + 1] : Datum(), map));
   }
+  return absl::OkStatus();
 }
 
-template <void (*kSet)(const DatumList&, DatumMap&), bool kOnMap>
-Result Build(EvalContext&, const Datum* args, size_t) {
+template <absl::Status (*kSet)(EvalContext&, const DatumList&, DatumMap&), bool kOnMap>
+Result Build(EvalContext& context, const Datum* args, size_t) {
   DatumMap map = kOnMap ? EntriesOrNone(args[0]) : DatumMap();
-  kSet(args[kOnMap ? 1 : 0].list(), map);
+  GRAPHDB_RETURN_IF_ERROR(kSet(context, args[kOnMap ? 1 : 0].list(), map));
   return Datum::Map(std::move(map));
 }
 
-Result WithLists(absl::string_view call, DatumMap map, const DatumList& keys,
+Result WithLists(EvalContext& context, absl::string_view call, DatumMap map, const DatumList& keys,
                  const DatumList& values) {
   if (keys.size() != values.size())
     return InvalidArgument(call, "there must be as many values as keys");
-  for (size_t i = 0; i < keys.size(); ++i) map[keys[i].string()] = values[i];
+  for (size_t i = 0; i < keys.size(); ++i)
+    GRAPHDB_RETURN_IF_ERROR(PutMapEntry(context, keys[i], values[i], map));
   return Datum::Map(std::move(map));
 }
 
-Result FromLists(EvalContext&, const Datum* args, size_t) {
-  return WithLists("apoc.map.fromLists", {}, args[0].list(), args[1].list());
+Result FromLists(EvalContext& context, const Datum* args, size_t) {
+  return WithLists(context, "apoc.map.fromLists", {}, args[0].list(), args[1].list());
 }
-Result SetLists(EvalContext&, const Datum* args, size_t) {
-  return WithLists("apoc.map.setLists", EntriesOrNone(args[0]), args[1].list(), args[2].list());
+Result SetLists(EvalContext& context, const Datum* args, size_t) {
+  return WithLists(context, "apoc.map.setLists", EntriesOrNone(args[0]), args[1].list(),
+                   args[2].list());
 }
-Result SetKey(EvalContext&, const Datum* args, size_t) {
+Result SetKey(EvalContext& context, const Datum* args, size_t) {
   DatumMap map = EntriesOrNone(args[0]);
-  SetAlternating({args[1], args[2]}, map);
+  GRAPHDB_RETURN_IF_ERROR(PutMapEntry(context, args[1], args[2], map));
   return Datum::Map(std::move(map));
 }
 
@@ -65,7 +76,10 @@ Result Merged(EvalContext& context, const DatumList& maps) {
   for (const Datum& one : maps) {
     if (one.is_null()) continue;
     GRAPHDB_ASSIGN_OR_RETURN(const Datum map, AllProperties(context, one));
-    for (const auto& [key, value] : map.map()) all[key] = value;
+    for (const auto& [key, value] : map.map()) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
+      all[key] = value;
+    }
   }
   return Datum::Map(std::move(all));
 }
@@ -79,18 +93,24 @@ Result MergeList(EvalContext& context, const Datum* args, size_t) {
 
 // With `recursive`, an inner map or list that is empty afterwards is removed too.
 // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-Datum WithoutKeys(const DatumMap& map, const ValueSet& keys, bool recursive) {
+Result WithoutKeys(EvalContext& context, const DatumMap& map, const ValueSet& keys,
+                   bool recursive) {
   const auto is_empty_map = [](const Datum& value) {
     return value.is_map() && value.map().empty();
   };
   DatumMap kept;
   for (const auto& [key, value] : map) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     if (keys.Contains(Text(key))) continue;
-    Datum rest = recursive && value.is_map() ? WithoutKeys(value.map(), keys, true) : value;
-    if (recursive && value.is_list()) {
-      DatumList items;
-      for (const Datum& item : value.list())
-        items.push_back(item.is_map() ? WithoutKeys(item.map(), keys, true) : item);
+    Datum rest = value;
+    if (recursive && value.is_map()) {
+      GRAPHDB_ASSIGN_OR_RETURN(rest, WithoutKeys(context, value.map(), keys, true));
+    } else if (recursive && value.is_list()) {
+      DatumList items = value.list();
+      for (Datum& item : items) {
+        if (!item.is_map()) continue;
+        GRAPHDB_ASSIGN_OR_RETURN(item, WithoutKeys(context, item.map(), keys, true));
+      }
       std::erase_if(items, is_empty_map);
       if (items.empty()) continue;
       rest = Datum::List(std::move(items));
@@ -105,18 +125,20 @@ Result RemoveKeys(EvalContext& context, const Datum* args, size_t) {
   WarnOfOtherOptions(context, several ? "apoc.map.removeKeys" : "apoc.map.removeKey", args[2],
                      {"recursive"});
   if (!several && (args[1].is_null() || !args[0].map().contains(args[1].string()))) return args[0];
-  return WithoutKeys(args[0].map(), ValueSet(ItemsOf(args[1])),
-                     Config("", args[2]).Flag("recursive", false));
+  GRAPHDB_ASSIGN_OR_RETURN(const ValueSet keys, ValueSet::Of(context, ItemsOf(args[1])));
+  return WithoutKeys(context, args[0].map(), keys, Config("", args[2]).Flag("recursive", false));
 }
 
-Result CleanMap(EvalContext&, const Datum* args, size_t) {
-  const ValueSet keys(args[1].list());
-  const ValueSet values(args[2].list());
-  DatumMap map = args[0].map();
-  std::erase_if(map, [&](const auto& entry) {
-    return entry.second.is_null() || keys.Contains(Text(entry.first)) ||
-           values.Contains(entry.second) || values.Contains(Text(JavaText(entry.second)));
-  });
+Result CleanMap(EvalContext& context, const Datum* args, size_t) {
+  GRAPHDB_ASSIGN_OR_RETURN(const ValueSet keys, ValueSet::Of(context, args[1].list()));
+  GRAPHDB_ASSIGN_OR_RETURN(const ValueSet values, ValueSet::Of(context, args[2].list()));
+  DatumMap map;
+  for (const auto& [key, value] : args[0].map()) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, value));
+    const bool removed = value.is_null() || keys.Contains(Text(key)) || values.Contains(value) ||
+                         values.Contains(Text(JavaText(value)));
+    if (!removed) map.emplace_hint(map.end(), key, value);
+  }
   return Datum::Map(std::move(map));
 }
 
@@ -132,10 +154,11 @@ Result Get(EvalContext&, const Datum* args, size_t) {
   return Lookup(args[0].map(), args[1].string(), args[2], args[3].boolean());
 }
 
-Result GetSeveral(EvalContext&, const Datum* args, size_t) {
+Result GetSeveral(EvalContext& context, const Datum* args, size_t) {
   const DatumList& defaults = args[2].list();
   DatumList values;
   for (const Datum& key : args[1].list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     const Datum otherwise = values.size() < defaults.size() ? defaults[values.size()] : Datum();
     GRAPHDB_ASSIGN_OR_RETURN(Datum value,
                              Lookup(args[0].map(), key.string(), otherwise, args[3].boolean()));
@@ -146,13 +169,14 @@ Result GetSeveral(EvalContext&, const Datum* args, size_t) {
 
 Result Submap(EvalContext& context, const Datum* args, size_t count) {
   GRAPHDB_ASSIGN_OR_RETURN(const Datum values, GetSeveral(context, args, count));
-  return WithLists("", {}, args[1].list(), values.list());
+  return WithLists(context, "", {}, args[1].list(), values.list());
 }
 
-Result Values(EvalContext&, const Datum* args, size_t) {
+Result Values(EvalContext& context, const Datum* args, size_t) {
   if (args[0].is_null()) return args[1].list().empty() ? Datum::List({}) : Datum();
   DatumList values;
   for (const Datum& key : args[1].list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     if (args[2].boolean() || args[0].map().contains(key.string()))
       values.push_back(Config("", args[0]).Get(key.string()));
   }
@@ -165,6 +189,7 @@ Result GroupBy(EvalContext& context, const Datum* args, size_t) {
   absl::Status missing;
   for (const Datum& item : args[0].list()) {
     if (!HasProperties(item)) continue;
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     const Result key = PropertyOf(item, args[1].string(), context);
     missing.Update(key.status());  // so that all nodes are fetched at once
     if (key.ok() && !key->is_null()) groups[JavaText(*key)].push_back(item);
@@ -179,6 +204,7 @@ Result GroupBy(EvalContext& context, const Datum* args, size_t) {
 absl::Status AddFlat(EvalContext& context, const DatumMap& map, const std::string& prefix,
                      const std::string& delimiter, DatumMap& flat) {
   for (const auto& [key, value] : map) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + prefix.size() / sizeof(Datum)));
     GRAPHDB_RETURN_IF_ERROR(
         AllowText(context, prefix.size() + key.size() + delimiter.size(), flat.size() + 1));
     if (value.is_map()) {

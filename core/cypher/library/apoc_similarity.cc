@@ -1,5 +1,6 @@
 // apoc.text: how similar two strings are, by their code points.
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <numeric>
 #include <string>
@@ -10,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
 
@@ -116,14 +118,15 @@ Result JaroWinkler(EvalContext& context, const Datum* args, size_t) {
 }
 
 // The sorted pairs of neighboring characters within words.
-std::vector<uint64_t> BigramsOf(const std::string& text) {
-  const std::u32string points = CodePointsOf(text);
+absl::StatusOr<std::vector<uint64_t>> BigramsOf(EvalContext& context, const std::string& text) {
   std::vector<uint64_t> bigrams;
-  for (size_t i = 1; i < points.size(); ++i) {
-    if (points[i - 1] > U' ' && points[i] > U' ')
-      bigrams.push_back(uint64_t{points[i - 1]} << 32 | points[i]);
-  }
-  std::sort(bigrams.begin(), bigrams.end());
+  char32_t before = U' ';
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, text, [&](char32_t point) {
+    if (before > U' ' && point > U' ') bigrams.push_back(uint64_t{before} << 32 | point);
+    before = point;
+    return absl::OkStatus();
+  }));
+  GRAPHDB_RETURN_IF_ERROR(SortCounted(context, bigrams, std::less<>()));
   return bigrams;
 }
 
@@ -140,8 +143,8 @@ Result SorensenDice(EvalContext& context, const Datum* args, size_t count) {
   const std::string first = normalized(args[0]);
   const std::string second = normalized(args[1]);
   if (first == second) return Datum::Float(1);
-  const std::vector<uint64_t> a = BigramsOf(first);
-  const std::vector<uint64_t> b = BigramsOf(second);
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> a, BigramsOf(context, first));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> b, BigramsOf(context, second));
   if (a.empty() && b.empty()) return Datum::Float(0);
   std::vector<uint64_t> common;
   std::set_intersection(a.begin(), a.end(), b.begin(), b.end(), std::back_inserter(common));

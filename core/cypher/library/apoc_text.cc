@@ -11,7 +11,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
@@ -19,9 +18,11 @@
 #include "core/cypher/expression/regex.h"
 #include "core/cypher/expression/text_search.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/text_format.h"
 #include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/parser/lexer.h"
 
 namespace graphdb::cypher {
 namespace library {
@@ -35,8 +36,13 @@ size_t OffsetIn(const std::string& text, absl::string_view part) {
 
 Result Join(EvalContext& context, const Datum* args, size_t) {
   GRAPHDB_RETURN_IF_ERROR(AllowText(context, args[1].string().size(), args[0].list().size()));
-  return Text(absl::StrJoin(args[0].list(), args[1].string(),
-                            [](std::string* out, const Datum& item) { *out += PlainText(item); }));
+  std::string joined;
+  for (const Datum& item : args[0].list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
+    if (&item != args[0].list().data()) joined += args[1].string();
+    joined += PlainText(item);
+  }
+  return Datum::String(std::move(joined));
 }
 
 // As in Java, a limit of 0 drops empty parts at the end.
@@ -124,13 +130,15 @@ Result IndexOf(EvalContext& context, const Datum* args, size_t) {
   if (args[1].is_null()) return kAll ? Datum::List({}) : Datum::Integer(-1);
   const std::string& text = args[0].string();
   const std::string& part = args[1].string();
-  const auto length = static_cast<int64_t>(CodePointsOf(text).size());
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t points, CountCodePoints(context, text));
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t part_points, CountCodePoints(context, part));
+  const auto length = static_cast<int64_t>(points);
   const int64_t from = args[2].integer();
   const bool to_the_end = args[3].integer() == -1 || args[3].integer() > length;
   const int64_t to = to_the_end ? length : std::max<int64_t>(args[3].integer(), 0);
   if (!kAll && part.empty())
     return Datum::Integer(to_the_end || from < to ? std::clamp<int64_t>(from, 0, length) : -1);
-  const int64_t last = to - (kAll ? 1 : std::ssize(CodePointsOf(part)));
+  const int64_t last = to - (kAll ? 1 : static_cast<int64_t>(part_points));
   DatumList places;
   int64_t place = 0;
   size_t counted = 0;
@@ -138,7 +146,10 @@ Result IndexOf(EvalContext& context, const Datum* args, size_t) {
        at = FindText(text, part,
                      at + std::max(1u, DecodeUtf8(absl::string_view(text).substr(at)).bytes))) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + part.size() / sizeof(Datum)));
-    place += std::ssize(CodePointsOf(absl::string_view(text).substr(counted, at - counted)));
+    GRAPHDB_ASSIGN_OR_RETURN(
+        const size_t passed,
+        CountCodePoints(context, absl::string_view(text).substr(counted, at - counted)));
+    place += static_cast<int64_t>(passed);
     counted = at;
     if (place > last) break;
     if (place < from) continue;
@@ -150,11 +161,30 @@ Result IndexOf(EvalContext& context, const Datum* args, size_t) {
 }
 
 // As Java's trim(), which removes control characters too.
-std::u32string JavaTrimmed(std::u32string text) {
-  const auto is_visible = [](char32_t point) { return point > U' '; };
-  text.erase(std::find_if(text.rbegin(), text.rend(), is_visible).base(), text.end());
-  text.erase(text.begin(), std::find_if(text.begin(), text.end(), is_visible));
+absl::string_view JavaTrimmed(absl::string_view text) {
+  const auto is_blank = [](char c) { return static_cast<unsigned char>(c) <= ' '; };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
+}
+
+// Replaces each code point, from the first to the last.
+template <typename Map>
+absl::StatusOr<std::string> MapCodePoints(EvalContext& context, absl::string_view text, Map map) {
+  return MapChunks(context, text, [&map](absl::string_view chunk) {
+    std::u32string points = CodePointsOf(chunk);
+    for (char32_t& point : points) point = map(point);
+    return TextOf(points);
+  });
+}
+
+Result AsText(absl::StatusOr<std::string> text) {
+  GRAPHDB_RETURN_IF_ERROR(text.status());
+  return Datum::String(*std::move(text));
+}
+
+absl::StatusOr<std::string> InLowerCase(EvalContext& context, absl::string_view text) {
+  return MapChunks(context, text, [](absl::string_view chunk) { return ToLowerCase(chunk); });
 }
 
 bool IsAsciiDigitPoint(char32_t point) { return point >= U'0' && point <= U'9'; }
@@ -172,72 +202,87 @@ Result FirstLetter(EvalContext&, const Datum* args, size_t) {
 }
 
 template <char32_t (*kCase)(char32_t)>
-Result FirstLetters(EvalContext&, const Datum* args, size_t) {
-  std::u32string points = CodePointsOf(args[0].string());
-  for (size_t i = 0; i < points.size(); ++i) {
-    if (i == 0 || points[i - 1] == U' ') points[i] = kCase(points[i]);
-  }
-  return Datum::String(TextOf(JavaTrimmed(std::move(points))));
+Result FirstLetters(EvalContext& context, const Datum* args, size_t) {
+  char32_t before = U' ';
+  const auto changed = [&before](char32_t point) {
+    return std::exchange(before, point) == U' ' ? kCase(point) : point;
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string text,
+                           MapCodePoints(context, args[0].string(), changed));
+  return Text(JavaTrimmed(text));
 }
 
 template <bool kUpper>
 Result CamelCase(EvalContext& context, const Datum* args, size_t) {
-  std::u32string joined;
-  std::u32string word;
-  for (const char32_t point : CodePointsOf(args[0].string()) + U' ') {
+  std::string joined;
+  std::string word;
+  const auto add = [&](char32_t point) -> absl::Status {
     if (IsUnicodeLetter(point) || IsAsciiDigitPoint(point)) {
-      word += point;
+      AppendUtf8(point, word);
     } else if (!word.empty()) {
-      GRAPHDB_RETURN_IF_ERROR(CountWork(context, word.size()));
-      word = CodePointsOf(ToLowerCase(TextOf(word)));
-      word[0] = TitleCaseOf(word[0]);
-      joined += std::exchange(word, {});
+      GRAPHDB_ASSIGN_OR_RETURN(const std::string lower,
+                               InLowerCase(context, std::exchange(word, {})));
+      const CodePoint first = DecodeUtf8(lower);
+      AppendUtf8(TitleCaseOf(first.value), joined);
+      joined.append(lower, first.bytes);
     }
-  }
-  return Datum::String(WithFirstCase(TextOf(joined), kUpper));
+    return absl::OkStatus();
+  };
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, args[0].string(), add));
+  GRAPHDB_RETURN_IF_ERROR(add(U' '));
+  return Datum::String(WithFirstCase(joined, kUpper));
 }
 
 // As in APOC, each character but a small letter or a digit begins a word, and stays in it.
 Result SnakeCase(EvalContext& context, const Datum* args, size_t) {
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, args[0].string().size()));
-  std::u32string points = CodePointsOf(args[0].string());
-  const auto of_constant = [](char32_t point) {
-    return IsUpperCase(point) || IsAsciiDigitPoint(point) || point == U'_';
-  };
-  if (std::all_of(points.begin(), points.end(), of_constant))
-    points = CodePointsOf(absl::StrReplaceAll(ToLowerCase(args[0].string()), {{"_", " "}}));
-  std::u32string joined;
-  bool begins = false;
-  for (const char32_t point : points) {
-    begins = begins || !(IsLowerCase(point) || IsAsciiDigitPoint(point));
-    if (point <= U' ') continue;
-    if (std::exchange(begins, false) && !joined.empty()) joined += U'-';
-    joined += point;
+  std::string text = args[0].string();
+  bool is_constant = true;
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, text, [&is_constant](char32_t point) {
+    is_constant = is_constant && (IsUpperCase(point) || IsAsciiDigitPoint(point) || point == U'_');
+    return absl::OkStatus();
+  }));
+  if (is_constant) {
+    GRAPHDB_ASSIGN_OR_RETURN(text, InLowerCase(context, text));
+    std::ranges::replace(text, '_', ' ');
   }
-  return Datum::String(absl::StrReplaceAll(ToLowerCase(TextOf(joined)), {{"--", "-"}}));
+  std::string joined;
+  bool begins = false;
+  bool after_hyphen = false;  // two hyphens become one
+  const auto append = [&](char32_t point) {
+    const bool second = after_hyphen && point == U'-';
+    if (!second) AppendUtf8(point, joined);
+    after_hyphen = point == U'-' && !second;
+  };
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, text, [&](char32_t point) {
+    begins = begins || !(IsLowerCase(point) || IsAsciiDigitPoint(point));
+    if (point <= U' ') return absl::OkStatus();
+    if (std::exchange(begins, false) && !joined.empty()) append(U'-');
+    append(point);
+    return absl::OkStatus();
+  }));
+  return AsText(InLowerCase(context, joined));
 }
 
 // As in APOC, each character but a-z and 0-9 begins a word, and only A-Z and 0-9 are kept.
 Result ConstantCase(EvalContext& context, const Datum* args, size_t) {
   std::string joined;
   bool begins = false;
-  for (const char32_t point : CodePointsOf(args[0].string())) {
-    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, args[0].string(), [&](char32_t point) {
     begins = begins || !((point >= U'a' && point <= U'z') || IsAsciiDigitPoint(point));
     for (const char c : ToUpperCase(TextOf({&point, 1}))) {
       if (!absl::ascii_isalnum(static_cast<unsigned char>(c))) continue;
       if (std::exchange(begins, false) && !joined.empty()) joined += '_';
       joined += c;
     }
-  }
+    return absl::OkStatus();
+  }));
   return Datum::String(std::move(joined));
 }
 
-Result SwapCase(EvalContext&, const Datum* args, size_t) {
-  std::u32string points = CodePointsOf(args[0].string());
-  for (char32_t& point : points)
-    point = IsLowerCase(point) ? UpperCaseOf(point) : LowerCaseOf(point);
-  return Datum::String(TextOf(points));
+Result SwapCase(EvalContext& context, const Datum* args, size_t) {
+  return AsText(MapCodePoints(context, args[0].string(), [](char32_t point) {
+    return IsLowerCase(point) ? UpperCaseOf(point) : LowerCaseOf(point);
+  }));
 }
 
 Result Slug(EvalContext& context, const Datum* args, size_t count) {
@@ -245,16 +290,17 @@ Result Slug(EvalContext& context, const Datum* args, size_t count) {
   const std::string delimiter = count > 1 ? args[1].string() : "-";
   std::string out;
   bool between = false;
-  for (const char32_t point : JavaTrimmed(CodePointsOf(args[0].string()))) {
-    const bool kept = IsUnicodeLetter(point) || IsAsciiDigitPoint(point) || point == U'_';
-    if (kept || !between) out += kept ? TextOf({&point, 1}) : delimiter;
-    between = !kept;
-    GRAPHDB_RETURN_IF_ERROR(AllowText(context, out.size()));
-  }
+  GRAPHDB_RETURN_IF_ERROR(
+      ForEachCodePoint(context, JavaTrimmed(args[0].string()), [&](char32_t point) {
+        const bool kept = IsUnicodeLetter(point) || IsAsciiDigitPoint(point) || point == U'_';
+        if (kept || !between) out += kept ? TextOf({&point, 1}) : delimiter;
+        between = !kept;
+        return AllowText(context, out.size());
+      }));
   return Datum::String(std::move(out));
 }
 
-std::string Cleaned(const std::string& text) {
+std::string Cleaned(absl::string_view text) {
   const std::string spelled =
       absl::StrReplaceAll(ToLowerCase(text), {{"ä", "ae"}, {"ö", "oe"}, {"ü", "ue"}, {"ß", "ss"}});
   std::u32string points = CodePointsOf(NormalizeText(spelled, "NFD").value_or(""));
@@ -262,18 +308,26 @@ std::string Cleaned(const std::string& text) {
   return TextOf(points);
 }
 
-Result Clean(EvalContext&, const Datum* args, size_t) { return Text(Cleaned(args[0].string())); }
-Result CompareCleaned(EvalContext&, const Datum* args, size_t) {
-  return Datum::Boolean(!args[0].is_null() && !args[1].is_null() &&
-                        Cleaned(args[0].string()) == Cleaned(args[1].string()));
+Result Clean(EvalContext& context, const Datum* args, size_t) {
+  return AsText(
+      MapChunks(context, args[0].string(), [](absl::string_view chunk) { return Cleaned(chunk); }));
+}
+
+Result CompareCleaned(EvalContext& context, const Datum* args, size_t count) {
+  if (args[0].is_null() || args[1].is_null()) return Datum::Boolean(false);
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum first, Clean(context, args, count));
+  GRAPHDB_ASSIGN_OR_RETURN(const Datum second, Clean(context, args + 1, count));
+  return Datum::Boolean(first.string() == second.string());
 }
 
 Result Repeated(EvalContext& context, const std::string& text, int64_t times) {
   const auto count = static_cast<size_t>(text.empty() ? 0 : std::max<int64_t>(times, 0));
   GRAPHDB_RETURN_IF_ERROR(AllowText(context, text.size(), count));
   GRAPHDB_RETURN_IF_ERROR(Reserve(context, text.size() * count));
-  std::string out;
-  for (size_t i = 0; i < count; ++i) out += text;
+  const size_t size = text.size() * count;
+  std::string out = count > 0 ? text : "";
+  out.reserve(size);
+  while (out.size() < size) out.append(out, 0, size - out.size());
   return Datum::String(std::move(out));
 }
 
@@ -283,10 +337,12 @@ Result Repeat(EvalContext& context, const Datum* args, size_t) {
 
 template <bool kLeft>
 Result Pad(EvalContext& context, const Datum* args, size_t) {
-  const auto length = static_cast<int64_t>(CodePointsOf(args[0].string()).size());
-  GRAPHDB_ASSIGN_OR_RETURN(const Datum padding,
-                           Repeated(context, TextOf(CodePointsOf(args[2].string()).substr(0, 1)),
-                                    std::max(args[1].integer(), length) - length));
+  GRAPHDB_ASSIGN_OR_RETURN(const size_t points, CountCodePoints(context, args[0].string()));
+  const auto length = static_cast<int64_t>(points);
+  const std::u32string filler = CodePointsOf(args[2].string().substr(0, sizeof(char32_t)));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const Datum padding,
+      Repeated(context, TextOf(filler.substr(0, 1)), std::max(args[1].integer(), length) - length));
   return Text(kLeft ? padding.string() + args[0].string() : args[0].string() + padding.string());
 }
 
@@ -303,17 +359,19 @@ Result Decoded(absl::string_view call, bool valid, std::string text) {
   return InvalidArgument(call, "the text is malformed, or does not decode to UTF-8");
 }
 
-Result UrlEncode(EvalContext&, const Datum* args, size_t) {
-  std::string out;
-  for (const char c : args[0].string()) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = absl::ascii_isalnum(byte) || absl::StrContains(".-*_ ", c);
-    out += plain ? std::string(1, c == ' ' ? '+' : c) : absl::StrFormat("%%%02X", byte);
-  }
-  return Datum::String(std::move(out));
+Result UrlEncode(EvalContext& context, const Datum* args, size_t) {
+  return AsText(MapChunks(context, args[0].string(), [](absl::string_view chunk) {
+    std::string out;
+    for (const char c : chunk) {
+      const auto byte = static_cast<unsigned char>(c);
+      const bool plain = absl::ascii_isalnum(byte) || absl::StrContains(".-*_ ", c);
+      out += plain ? std::string(1, c == ' ' ? '+' : c) : absl::StrFormat("%%%02X", byte);
+    }
+    return out;
+  }));
 }
 
-Result UrlDecode(EvalContext&, const Datum* args, size_t) {
+Result UrlDecode(EvalContext& context, const Datum* args, size_t) {
   const absl::string_view text = args[0].string();
   const auto is_hex = [text](size_t i) {
     return i < text.size() && absl::ascii_isxdigit(static_cast<unsigned char>(text[i]));
@@ -322,6 +380,7 @@ Result UrlDecode(EvalContext&, const Datum* args, size_t) {
   size_t i = 0;
   for (; i < text.size() && (text[i] != '%' || (is_hex(i + 1) && is_hex(i + 2)));
        i += text[i] == '%' ? 3 : 1) {
+    if (text[i] == '%') GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     out += text[i] == '%'   ? absl::HexStringToBytes(text.substr(i + 1, 2))[0]
            : text[i] == '+' ? ' '
                             : text[i];
@@ -331,8 +390,12 @@ Result UrlDecode(EvalContext&, const Datum* args, size_t) {
 
 template <bool kForUrl>
 Result Base64Encode(EvalContext&, const Datum* args, size_t) {
-  const std::string text = absl::Base64Escape(args[0].string());
-  return Text(kForUrl ? absl::StrReplaceAll(text, {{"+", "-"}, {"/", "_"}}) : text);
+  std::string text = absl::Base64Escape(args[0].string());
+  if (kForUrl) {
+    std::ranges::replace(text, '+', '-');
+    std::ranges::replace(text, '/', '_');
+  }
+  return Datum::String(std::move(text));
 }
 
 Result Base64Decode(EvalContext&, const Datum* args, size_t) {
@@ -342,10 +405,14 @@ Result Base64Decode(EvalContext&, const Datum* args, size_t) {
   return Decoded("apoc.text.base64Decode", valid, std::move(out));
 }
 
-Result CharAt(EvalContext&, const Datum* args, size_t) {
-  const std::u32string points = CodePointsOf(args[0].string());
-  const auto at = static_cast<uint64_t>(args[1].integer());
-  return at < points.size() ? Count(points[at]) : Datum();
+Result CharAt(EvalContext& context, const Datum* args, size_t) {
+  int64_t place = 0;
+  Datum found;
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, args[0].string(), [&](char32_t point) {
+    if (place++ == args[1].integer()) found = Count(point);
+    return absl::OkStatus();
+  }));
+  return found;
 }
 
 Result Code(EvalContext&, const Datum* args, size_t) {
@@ -361,47 +428,53 @@ Result HexValue(EvalContext&, const Datum* args, size_t) {
   return Text(absl::StrFormat("%0*X", number > UINT16_MAX ? 8 : 4, static_cast<uint32_t>(number)));
 }
 
-Result ByteCount(EvalContext&, const Datum* args, size_t) {
+Result ByteCount(EvalContext& context, const Datum* args, size_t) {
   const std::string charset =
       absl::StrReplaceAll(absl::AsciiStrToUpper(args[1].string()), {{"-", ""}, {"_", ""}});
   if (charset == "UTF8") return Count(args[0].string().size());
-  const std::u32string points = CodePointsOf(args[0].string());
-  const size_t units = points.size() + static_cast<size_t>(std::ranges::count_if(
-                                           points, [](char32_t one) { return one > 0xffff; }));
+  size_t points = 0;
+  size_t units = 0;
+  GRAPHDB_RETURN_IF_ERROR(ForEachCodePoint(context, args[0].string(), [&](char32_t point) {
+    ++points;
+    units += point > 0xffff ? 2 : 1;
+    return absl::OkStatus();
+  }));
   if (charset == "UTF16") return Count(units == 0 ? 0 : 2 * units + 2);  // with a byte order mark
   if (charset == "UTF16BE" || charset == "UTF16LE") return Count(2 * units);
-  if (absl::StartsWith(charset, "UTF32")) return Count(4 * points.size());
+  if (absl::StartsWith(charset, "UTF32")) return Count(4 * points);
   for (const absl::string_view narrow : {"ASCII", "USASCII", "ISO8859", "LATIN", "WINDOWS125"}) {
-    if (absl::StartsWith(charset, narrow)) return Count(points.size());
+    if (absl::StartsWith(charset, narrow)) return Count(points);
   }
   return InvalidArgument("apoc.text.byteCount",
                          "the charset must be UTF-8, UTF-16, UTF-32, US-ASCII or one of ISO-8859");
 }
 
 // The distinct characters of a class such as "a-f0-9". A range must lie within ASCII.
-std::u32string AlphabetOf(const std::u32string& valid) {
+absl::StatusOr<std::u32string> AlphabetOf(EvalContext& context, const std::u32string& valid) {
   std::set<char32_t> all;
   for (size_t i = 0; i < valid.size(); ++i) {
     const char32_t first = valid[i];
     if (i + 2 < valid.size() && valid[i + 1] == '-' && first <= valid[i + 2] && valid[i + 2] < 0x80)
       i += 2;
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + valid[i] - first));
     for (char32_t one = first; one <= valid[i]; ++one) all.insert(one);
   }
-  return {all.begin(), all.end()};
+  return std::u32string(all.begin(), all.end());
 }
 
 Result RandomText(EvalContext& context, const Datum* args, size_t) {
-  const std::u32string points = AlphabetOf(CodePointsOf(args[1].string()));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::u32string points,
+                           AlphabetOf(context, CodePointsOf(args[1].string())));
   const auto length =
       static_cast<size_t>(points.empty() ? 0 : std::max<int64_t>(args[0].integer(), 0));
   GRAPHDB_RETURN_IF_ERROR(AllowText(context, length));
-  GRAPHDB_RETURN_IF_ERROR(CountWork(context, length));
-  std::u32string chosen;
-  while (chosen.size() < length) {
+  std::string chosen;
+  for (size_t i = 0; i < length; ++i) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t drawn, Draw(context));
-    chosen += points[drawn % points.size()];
+    AppendUtf8(points[drawn % points.size()], chosen);
   }
-  return Text(TextOf(chosen));
+  return Datum::String(std::move(chosen));
 }
 
 constexpr FunctionSpec kApocTextFunctions[] = {

@@ -114,6 +114,7 @@ class Forest {
     DatumList maps(branches_.size());
     for (; !branches_.empty(); branches_.pop_back()) {
       Branch& branch = branches_.back();
+      GRAPHDB_RETURN_IF_ERROR(CountWork(call.eval(), branch.entries.size()));
       for (const auto& [key, numbers] : branch.children) {
         DatumList children;
         for (const size_t number : numbers) children.push_back(maps[number]);
@@ -211,6 +212,8 @@ absl::StatusOr<DatumList> TreesOf(ProcedureCall& call, const std::vector<DatumLi
   }
   std::map<int64_t, bool> is_root;
   for (const TreePath path : paths) {
+    GRAPHDB_RETURN_IF_ERROR(
+        CountWork(call.eval(), path.size() * (1 + call[2].MemoryBytes() / sizeof(Datum))));
     if (directed) {
       GrowAlongRelationships(path, forest, is_root);
     } else {

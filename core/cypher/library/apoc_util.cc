@@ -14,6 +14,7 @@
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/procedure_call.h"
 #include "core/cypher/library/procedure_tables.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/text_format.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/error.h"
@@ -55,26 +56,37 @@ Task<absl::Status> Sleep(ProcedureCall& call) {
   co_return absl::OkStatus();
 }
 
-template <char* (*kHexDigest)(const uint8_t*, size_t, char*)>
-Result Digest(EvalContext&, const Datum* args, size_t) {
-  std::string text;
-  for (const Datum& item : args[0].list()) text += JavaText(item, /*null_text=*/"");
+template <typename State, auto kInit, auto kUpdate, auto kEnd>
+Result Digest(EvalContext& context, const Datum* args, size_t) {
+  State state;
+  kInit(&state);
+  const auto add = [&state](absl::string_view chunk) {
+    kUpdate(&state, reinterpret_cast<const uint8_t*>(chunk.data()), chunk.size());
+    return absl::OkStatus();
+  };
+  for (const Datum& item : args[0].list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
+    GRAPHDB_RETURN_IF_ERROR(ForEachChunk(context, JavaText(item, /*null_text=*/""), add));
+  }
   std::array<char, SHA512_DIGEST_STRING_LENGTH> digest = {};
-  return Text(
-      kHexDigest(reinterpret_cast<const uint8_t*>(text.data()), text.size(), digest.data()));
+  return Text(kEnd(&state, digest.data()));
 }
 
 Result Version(EvalContext&, const Datum*, size_t) { return Text("5.26.0"); }
 
 constexpr FunctionSpec kApocUtilFunctions[] = {
     Apoc("apoc.util.md5(values :: LIST<ANY>) :: STRING",
-         "The MD5 digest of the joined values, in hexadecimal.", Digest<MD5Data>),
+         "The MD5 digest of the joined values, in hexadecimal.",
+         Digest<MD5_CTX, MD5Init, MD5Update, MD5End>),
     Apoc("apoc.util.sha1(values :: LIST<ANY>) :: STRING",
-         "The SHA-1 digest of the joined values, in hexadecimal.", Digest<SHA1Data>),
+         "The SHA-1 digest of the joined values, in hexadecimal.",
+         Digest<SHA1_CTX, SHA1Init, SHA1Update, SHA1End>),
     Apoc("apoc.util.sha256(values :: LIST<ANY>) :: STRING",
-         "The SHA-256 digest of the joined values, in hexadecimal.", Digest<SHA256Data>),
+         "The SHA-256 digest of the joined values, in hexadecimal.",
+         Digest<SHA2_CTX, SHA256Init, SHA256Update, SHA256End>),
     Apoc("apoc.util.sha512(values :: LIST<ANY>) :: STRING",
-         "The SHA-512 digest of the joined values, in hexadecimal.", Digest<SHA512Data>),
+         "The SHA-512 digest of the joined values, in hexadecimal.",
+         Digest<SHA2_CTX, SHA512Init, SHA512Update, SHA512End>),
     Apoc("apoc.util.validatePredicate(predicate :: BOOLEAN | NULL, message :: STRING | NULL, "
          "params :: LIST<ANY> | NULL) :: BOOLEAN",
          "Fails with a formatted message if the predicate is true, and is true otherwise.",

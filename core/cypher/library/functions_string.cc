@@ -11,7 +11,9 @@
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/text_search.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/unicode_text.h"
+#include "core/cypher/library/values.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -126,6 +128,7 @@ Result Split(EvalContext& context, const Datum* args, size_t) {
                      : FindText(text, separator, begin);
     if (separator.empty() && begin == text.size()) break;
     if (end == text.npos) end = text.size() + 1;
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     parts.push_back(Datum::String(std::string(text.substr(begin, end - begin))));
     GRAPHDB_RETURN_IF_ERROR(Reserve(context, sizeof(Datum) + parts.back().MemoryBytes()));
     if (parts.size() > context.limits->list_items_max) {
@@ -147,6 +150,7 @@ Result Replace(EvalContext& context, const Datum* args, size_t) {
   uint64_t size = text.size();
   for (size_t at = FindText(text, old); at != text.npos;
        at = FindText(text, old, at + old.size())) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     size = size - old.size() + fresh.size();
   }
   if (size > context.limits->string_bytes_max) {
@@ -157,6 +161,7 @@ Result Replace(EvalContext& context, const Datum* args, size_t) {
   out.reserve(size);
   size_t done = 0;
   for (size_t at = FindText(text, old); at != text.npos; at = FindText(text, old, done)) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     out.append(text, done, at - done).append(fresh);
     done = at + old.size();
   }
@@ -188,12 +193,17 @@ Result ToLower(EvalContext& context, const Datum* args, size_t) {
 }
 
 Result Normalize(EvalContext& context, const Datum* args, size_t count) {
-  std::optional<std::string> text;
-  if (args[0].is_string() && args[count - 1].is_string()) {
-    text = NormalizeText(args[0].string(), count > 1 ? args[1].string() : "NFC");
-  }
-  if (!text.has_value()) return Wrong("normalize() takes a string and NFC, NFD, NFKC or NFKD");
-  return Limited(*std::move(text), context);
+  constexpr absl::string_view kUsage = "normalize() takes a string and NFC, NFD, NFKC or NFKD";
+  if (!args[0].is_string() || !args[count - 1].is_string()) return Wrong(kUsage);
+  const std::string form = count > 1 ? args[1].string() : "NFC";
+  std::string text;
+  GRAPHDB_RETURN_IF_ERROR(ForEachChunk(context, args[0].string(), [&](absl::string_view chunk) {
+    const std::optional<std::string> part = NormalizeText(chunk, form);
+    if (!part.has_value()) return Wrong(kUsage);
+    text += *part;
+    return library::AllowText(context, text.size());
+  }));
+  return Datum::String(std::move(text));
 }
 
 constexpr FunctionSpec kSpecs[] = {

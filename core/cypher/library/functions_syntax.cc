@@ -7,6 +7,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/unicode_text.h"
 #include "core/cypher/value/error.h"
 #include "core/cypher/value/value_type.h"
@@ -49,9 +50,14 @@ Result Concatenate(EvalContext& context, const Datum* args, size_t) {
                    " and ", WithArticle(args[1].kind())));
 }
 
-Result IsNormalized(EvalContext&, const Datum* args, size_t) {
+Result IsNormalized(EvalContext& context, const Datum* args, size_t) {
   if (!args[0].is_string()) return Datum();
-  return Datum::Boolean(NormalizeText(args[0].string(), args[1].string()) == args[0].string());
+  bool normalized = true;
+  GRAPHDB_RETURN_IF_ERROR(ForEachChunk(context, args[0].string(), [&](absl::string_view chunk) {
+    normalized = normalized && NormalizeText(chunk, args[1].string()) == chunk;
+    return absl::OkStatus();
+  }));
+  return Datum::Boolean(normalized);
 }
 
 Result TypeName(EvalContext&, const Datum* args, size_t) {

@@ -3,23 +3,22 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <limits>
+#include <iterator>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/strip.h"
+#include "absl/types/span.h"
 #include "core/base/status_macros.h"
-#include "core/base/utf8.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/temporal_fields.h"
+#include "core/cypher/library/lenient_json.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/values.h"
-#include "core/cypher/parser/lexer.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/point.h"
 
@@ -53,8 +52,7 @@ class JsonWriter {
       case Datum::Kind::kRelationship:
         return WriteElement(value);
       default:
-        WriteScalar(value);
-        return absl::OkStatus();
+        return WriteScalar(value);
     }
   }
 
@@ -64,7 +62,7 @@ class JsonWriter {
     bool first = true;
     for (const auto& [key, item] : entries) {
       if (!std::exchange(first, false)) text_ += ',';
-      WriteString(key);
+      GRAPHDB_RETURN_IF_ERROR(WriteString(key));
       text_ += ':';
       GRAPHDB_RETURN_IF_ERROR(Write(item));
     }
@@ -88,8 +86,18 @@ class JsonWriter {
     return entries;
   }
 
-  void WriteString(absl::string_view text) {
+  absl::Status WriteString(absl::string_view text) {
     text_ += '"';
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context_, text.size() / sizeof(Datum)));
+    GRAPHDB_RETURN_IF_ERROR(ForEachChunk(context_, text, [this](absl::string_view chunk) {
+      WriteEscaped(chunk);
+      return AllowText(context_, text_.size());
+    }));
+    text_ += '"';
+    return absl::OkStatus();
+  }
+
+  void WriteEscaped(absl::string_view text) {
     for (const char c : text) {
       if (c != '"' && c != '\\' && static_cast<unsigned char>(c) >= ' ') {
         text_ += c;
@@ -99,16 +107,15 @@ class JsonWriter {
         absl::StrAppendFormat(&text_, "\\u%04X", c);
       }
     }
-    text_ += '"';
   }
 
-  void WriteScalar(const Datum& value) {
+  absl::Status WriteScalar(const Datum& value) {
     if (value.is_null() || value.is_boolean() ||
         (value.is_number() && std::isfinite(value.number()))) {
       text_ += value.ToString();
-    } else {
-      WriteString(value.is_bytes() ? absl::Base64Escape(value.bytes()) : JavaText(value));
+      return absl::OkStatus();
     }
+    return WriteString(value.is_bytes() ? absl::Base64Escape(value.bytes()) : JavaText(value));
   }
 
   absl::Status WriteItems(const DatumList& items) {
@@ -154,27 +161,53 @@ class JsonWriter {
   absl::Status missing_;
 };
 
-class JsonReader {
+// Builds a value from the events of nlohmann's parser, which does not recurse.
+class JsonBuilder {
  public:
-  JsonReader(EvalContext& context, absl::string_view call, absl::string_view& text, bool with_parts)
-      : context_(context), call_(call), size_(text.size()), rest_(text), with_parts_(with_parts) {}
+  // `nulls` is as in StrictJson, or empty.
+  JsonBuilder(EvalContext& context, bool with_parts, absl::Span<const Datum> nulls = {})
+      : context_(context), with_parts_(with_parts), nulls_(nulls) {}
 
-  absl::StatusOr<JsonNode> Read() {
-    absl::ConsumePrefix(&rest_, "\xEF\xBB\xBF");
-    for (;;) {
-      GRAPHDB_ASSIGN_OR_RETURN(std::optional<JsonNode> node, BeginValue());
-      while (node.has_value()) {
-        SkipBlanks();
-        if (open_.empty()) return *std::move(node);
-        GRAPHDB_RETURN_IF_ERROR(Add(*std::exchange(node, std::nullopt)));
-        if (TakeEnd()) {
-          node = Close();
-        } else if (!absl::ConsumePrefix(&rest_, ",")) {
-          return Malformed();
-        }
-      }
-    }
+  // Removes one value from the start of `text`. Unset if that is not strict JSON.
+  absl::StatusOr<std::optional<JsonNode>> Take(absl::string_view& text) {
+    // The parser would consume the character that ends a number.
+    const size_t word = JsonWordBytes(text);
+    const absl::string_view input = word > 0 ? text.substr(0, word) : text;
+    rest_ = input;
+    const bool valid = nlohmann::json::sax_parse(Input(this), Input(this), this,
+                                                 nlohmann::json::input_format_t::json, word > 0);
+    GRAPHDB_RETURN_IF_ERROR(status_);
+    if (!valid) return std::nullopt;
+    text.remove_prefix(input.size() - rest_.size());
+    return std::optional(std::move(root_));
   }
+
+  // How many bytes the parser had read when it failed.
+  size_t error_position() const { return error_position_; }
+
+  // NOLINTBEGIN(readability-identifier-naming): the parser calls these.
+  bool null() { return Add({nulls_.empty() ? Datum() : nulls_[nulls_met_++]}); }
+  bool boolean(bool value) { return Add({Datum::Boolean(value)}); }
+  bool number_integer(int64_t value) { return Add({Datum::Integer(value)}); }
+  bool number_unsigned(uint64_t value) {
+    return Add({value > INT64_MAX ? Datum::Float(static_cast<double>(value)) : Count(value)});
+  }
+  bool number_float(double value, const std::string&) { return Add({Datum::Float(value)}); }
+  bool string(std::string& value) { return Add({Datum::String(std::move(value))}); }
+  static bool binary(nlohmann::json::binary_t&) { return false; }
+  bool start_object(size_t) { return Open(/*is_map=*/true); }
+  bool start_array(size_t) { return Open(/*is_map=*/false); }
+  bool key(std::string& name) {
+    open_.back().key = std::move(name);
+    return true;
+  }
+  bool end_object() { return Close(); }
+  bool end_array() { return Close(); }
+  bool parse_error(size_t position, const std::string&, const nlohmann::json::exception&) {
+    error_position_ = position;
+    return false;
+  }
+  // NOLINTEND(readability-identifier-naming)
 
  private:
   struct Container {
@@ -185,46 +218,59 @@ class JsonReader {
     std::vector<JsonNode> parts = {};
   };
 
-  absl::Status Malformed() const {
-    return InvalidArgument(call_, absl::StrCat("the text is not valid JSON, at byte ",
-                                               size_ - rest_.size() + 1, " of a value"));
-  }
+  // Advancing it consumes the text and counts the work. A stop ends the text.
+  class Input {
+   public:
+    using iterator_category = std::input_iterator_tag;
+    using value_type = char;
+    using difference_type = std::ptrdiff_t;
+    using pointer = const char*;
+    using reference = char;
 
-  void SkipBlanks() {
-    for (;;) {
-      rest_ = absl::StripLeadingAsciiWhitespace(rest_);
-      if (absl::StartsWith(rest_, "//")) {
-        rest_.remove_prefix(std::min(rest_.find_first_of("\r\n"), rest_.size()));
-        continue;
-      }
-      const size_t end =
-          absl::StartsWith(rest_, "/*") ? rest_.find("*/", 2) : absl::string_view::npos;
-      if (end == absl::string_view::npos) return;
-      rest_.remove_prefix(end + 2);
+    explicit Input(JsonBuilder* builder) : builder_(builder) {}
+    char operator*() const { return builder_->rest_.front(); }
+    Input& operator++() {
+      builder_->rest_.remove_prefix(1);
+      if (builder_->rest_.size() % sizeof(Datum) == 0)
+        builder_->status_.Update(CountWork(builder_->context_, 1));
+      return *this;
     }
-  }
-
-  bool TakeEnd() { return absl::ConsumePrefix(&rest_, open_.back().is_map ? "}" : "]"); }
-
-  // Reads a key where one is due, and what follows. Unset if that opens a container with content.
-  absl::StatusOr<std::optional<JsonNode>> BeginValue() {
-    GRAPHDB_RETURN_IF_ERROR(CountWork(context_, 1));
-    SkipBlanks();
-    if (!open_.empty() && open_.back().is_map) GRAPHDB_RETURN_IF_ERROR(ReadKey());
-    const bool is_map = absl::ConsumePrefix(&rest_, "{");
-    if (!is_map && !absl::ConsumePrefix(&rest_, "[")) {
-      GRAPHDB_ASSIGN_OR_RETURN(Datum scalar, ReadScalar());
-      return std::optional(JsonNode{std::move(scalar)});
+    bool operator==(const Input&) const {
+      return builder_->rest_.empty() || !builder_->status_.ok();
     }
-    if (open_.size() == context_.limits->nesting_depth_max)
-      return LimitError("nesting_depth_max", "the JSON is nested deeper than nesting_depth_max");
+
+   private:
+    JsonBuilder* builder_;
+  };
+
+  bool Open(bool is_map) {
+    if (open_.size() == context_.limits->nesting_depth_max) {
+      status_.Update(
+          LimitError("nesting_depth_max", "the JSON is nested deeper than nesting_depth_max"));
+    }
     open_.push_back({is_map});
-    SkipBlanks();
-    return TakeEnd() ? std::optional(Close()) : std::nullopt;
+    return status_.ok();
   }
 
-  absl::Status Add(JsonNode node) {
-    Container& last = open_.back();
+  bool Close() {
+    Container last = std::move(open_.back());
+    open_.pop_back();
+    return Add(
+        {last.is_map ? Datum::Map(std::move(last.entries)) : Datum::List(std::move(last.items)), "",
+         std::move(last.parts)});
+  }
+
+  bool Add(JsonNode node) {
+    status_.Update(CountWork(context_, 1));
+    if (open_.empty()) {
+      root_ = std::move(node);
+    } else {
+      status_.Update(AddTo(open_.back(), std::move(node)));
+    }
+    return status_.ok();
+  }
+
+  absl::Status AddTo(Container& last, JsonNode node) {
     const size_t text = last.key.size() + (node.value.is_string() ? node.value.string().size() : 0);
     GRAPHDB_RETURN_IF_ERROR(Reserve(context_, (kMapEntryBytes + text) * (with_parts_ ? 2 : 1)));
     bool repeated = false;
@@ -245,128 +291,33 @@ class JsonReader {
     return AllowItems(context_, last.items.size());
   }
 
-  JsonNode Close() {
-    Container last = std::move(open_.back());
-    open_.pop_back();
-    return {last.is_map ? Datum::Map(std::move(last.entries)) : Datum::List(std::move(last.items)),
-            "", std::move(last.parts)};
-  }
-
-  bool AtQuote() const { return !rest_.empty() && (rest_[0] == '"' || rest_[0] == '\''); }
-
-  absl::Status ReadKey() {
-    if (AtQuote()) {
-      GRAPHDB_ASSIGN_OR_RETURN(open_.back().key, ReadString());
-    } else {
-      const auto in_name = [](char c) {
-        const auto byte = static_cast<unsigned char>(c);
-        return byte >= 0x80 || absl::ascii_isalnum(byte) || absl::StrContains("_$@#*+-", c);
-      };
-      const absl::string_view name = rest_.substr(
-          0, static_cast<size_t>(std::ranges::find_if_not(rest_, in_name) - rest_.begin()));
-      if (name.empty() || FirstInvalidUtf8(name).has_value()) return Malformed();
-      open_.back().key = std::string(name);
-      rest_.remove_prefix(name.size());
-    }
-    SkipBlanks();
-    if (!absl::ConsumePrefix(&rest_, ":")) return Malformed();
-    SkipBlanks();
-    return absl::OkStatus();
-  }
-
-  Result ReadScalar() {
-    constexpr double kInfinity = std::numeric_limits<double>::infinity();
-    if (AtQuote()) {
-      GRAPHDB_ASSIGN_OR_RETURN(std::string text, ReadString());
-      return Datum::String(std::move(text));
-    }
-    const auto in_word = [](char c) {
-      return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '.' || c == '+' || c == '-';
-    };
-    const absl::string_view word = rest_.substr(
-        0, static_cast<size_t>(std::ranges::find_if_not(rest_, in_word) - rest_.begin()));
-    std::optional<Datum> value = NumberOf(word);
-    if (word == "null") value = Datum();
-    if (word == "true" || word == "false") value = Datum::Boolean(word == "true");
-    if (word == "NaN") value = Datum::Float(std::numeric_limits<double>::quiet_NaN());
-    if (word == "Infinity" || word == "+Infinity" || word == "+INF")
-      value = Datum::Float(kInfinity);
-    if (word == "-Infinity" || word == "-INF") value = Datum::Float(-kInfinity);
-    if (!value.has_value()) return Malformed();
-    rest_.remove_prefix(word.size());
-    return *std::move(value);
-  }
-
-  // An integer that is too large becomes a float.
-  static std::optional<Datum> NumberOf(absl::string_view word) {
-    const absl::string_view digits = absl::StripPrefix(word, "-");
-    const auto digit_at = [digits](size_t at) {
-      return at < digits.size() && absl::ascii_isdigit(static_cast<unsigned char>(digits[at]));
-    };
-    const size_t point = digits.find('.');
-    if (!digit_at(0) || (digits[0] == '0' && digit_at(1)) ||
-        digits.find_first_of("xX") != absl::string_view::npos ||
-        (point != absl::string_view::npos && !digit_at(point + 1))) {
-      return std::nullopt;
-    }
-    if (int64_t integer = 0; absl::SimpleAtoi(word, &integer)) return Datum::Integer(integer);
-    double number = 0;
-    return absl::SimpleAtod(word, &number) ? std::optional(Datum::Float(number)) : std::nullopt;
-  }
-
-  absl::StatusOr<std::string> ReadString() {
-    const char quote = rest_[0];
-    rest_.remove_prefix(1);
-    std::string text;
-    while (!rest_.empty() && rest_[0] != quote) {
-      if (static_cast<unsigned char>(rest_[0]) < ' ') return Malformed();
-      if (absl::StartsWith(rest_, "\\u")) {
-        GRAPHDB_RETURN_IF_ERROR(AppendCodeUnits(text));
-        continue;
-      }
-      const bool escaped = rest_.size() > 1 && absl::ConsumePrefix(&rest_, "\\");
-      const size_t at = escaped ? kJsonEscapes.find(rest_[0]) : absl::string_view::npos;
-      text += at == absl::string_view::npos ? rest_[0] : kJsonEscaped[at];
-      rest_.remove_prefix(1);
-    }
-    if (rest_.empty() || FirstInvalidUtf8(text).has_value()) return Malformed();
-    rest_.remove_prefix(1);
-    return text;
-  }
-
-  // The escape at the start of the rest, as a unit of UTF-16.
-  std::optional<uint32_t> PeekCodeUnit() const {
-    if (!absl::StartsWith(rest_, "\\u")) return std::nullopt;
-    const absl::string_view digits = rest_.substr(2, 4);
-    uint32_t unit = 0;
-    const bool valid = digits.size() == 4 && digits.find_first_not_of("0123456789abcdefABCDEF") ==
-                                                 absl::string_view::npos;
-    return valid && absl::SimpleHexAtoi(digits, &unit) ? std::optional(unit) : std::nullopt;
-  }
-
-  // Half of a surrogate pair becomes the replacement character.
-  absl::Status AppendCodeUnits(std::string& text) {
-    constexpr size_t kEscapeBytes = 6;
-    const std::optional<uint32_t> unit = PeekCodeUnit();
-    if (!unit.has_value()) return Malformed();
-    rest_.remove_prefix(kEscapeBytes);
-    const uint32_t low = PeekCodeUnit().value_or(0);
-    if ((*unit & 0xfc00) == 0xd800 && (low & 0xfc00) == 0xdc00) {
-      rest_.remove_prefix(kEscapeBytes);
-      AppendUtf8(0x10000 + ((*unit & 0x3ff) << 10) + (low & 0x3ff), text);
-    } else {
-      AppendUtf8((*unit & 0xf800) == 0xd800 ? 0xfffd : *unit, text);
-    }
-    return absl::OkStatus();
-  }
-
   EvalContext& context_;
-  const absl::string_view call_;
-  const size_t size_;
-  absl::string_view& rest_;
   const bool with_parts_;
+  const absl::Span<const Datum> nulls_;
+  size_t nulls_met_ = 0;
+  absl::string_view rest_;
   std::vector<Container> open_;
+  JsonNode root_;
+  size_t error_position_ = 0;
+  absl::Status status_;
 };
+
+// `skipped` bytes of the value lie before `text`.
+absl::StatusOr<JsonNode> TakeLenientJson(EvalContext& context, absl::string_view call,
+                                         absl::string_view& text, bool with_parts, size_t skipped) {
+  GRAPHDB_ASSIGN_OR_RETURN(const StrictJson strict, RewriteAsStrictJson(context, text));
+  JsonBuilder builder(context, with_parts, strict.nulls);
+  absl::string_view rewritten = strict.text;
+  GRAPHDB_ASSIGN_OR_RETURN(std::optional<JsonNode> node, builder.Take(rewritten));
+  if (node.has_value()) {
+    text.remove_prefix(strict.source_bytes);
+    return *std::move(node);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const StrictJson up_to_error,
+                           RewriteAsStrictJson(context, text, builder.error_position()));
+  return InvalidArgument(call, absl::StrCat("the text is not valid JSON, at byte ",
+                                            skipped + up_to_error.last_token + 1, " of a value"));
+}
 
 }  // namespace
 
@@ -380,7 +331,18 @@ absl::StatusOr<std::string> ToJson(EvalContext& context, const Datum& value, boo
 
 absl::StatusOr<JsonNode> TakeJsonNode(EvalContext& context, absl::string_view call,
                                       absl::string_view& text, bool with_parts) {
-  return JsonReader(context, call, text, with_parts).Read();
+  const size_t size = text.size();
+  const size_t building = context.building;
+  text = SkipJsonBlanks(absl::StripPrefix(text, "\xEF\xBB\xBF"));
+  GRAPHDB_ASSIGN_OR_RETURN(std::optional<JsonNode> node,
+                           JsonBuilder(context, with_parts).Take(text));
+  if (!node.has_value()) {
+    context.building = building;  // the first attempt holds nothing any more
+    GRAPHDB_ASSIGN_OR_RETURN(node,
+                             TakeLenientJson(context, call, text, with_parts, size - text.size()));
+  }
+  text = SkipJsonBlanks(text);
+  return *std::move(node);
 }
 
 }  // namespace graphdb::cypher::library

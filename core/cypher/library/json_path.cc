@@ -8,16 +8,16 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/regex.h"
+#include "core/cypher/expression/text_search.h"
 #include "core/cypher/library/json.h"
 #include "core/cypher/library/json_path_syntax.h"
-#include "core/cypher/library/unicode_text.h"
+#include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
@@ -75,39 +75,53 @@ bool JsonEquals(const Datum& a, const Datum& b, bool strict = false) {
   return OrderCompare(a, b) == 0;
 }
 
-bool JsonHas(const Datum& list, const Datum& item) {
-  return list.is_list() && std::ranges::any_of(list.list(), [&item](const Datum& one) {
-           return JsonEquals(one, item);
-         });
+absl::StatusOr<bool> JsonHas(EvalContext& context, const Datum& list, const Datum& item) {
+  if (!list.is_list()) return false;
+  for (const Datum& one : list.list()) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item.is_string() && one.is_number() ? item : one));
+    if (JsonEquals(one, item)) return true;
+  }
+  return false;
 }
 
-std::optional<size_t> JsonSize(const Datum& value) {
-  if (value.is_string()) return CodePointsOf(value.string()).size();
-  return value.is_list() ? std::optional(value.list().size()) : std::nullopt;
+// Whether some item of `items` is in `list`, or with `present` false is not.
+absl::StatusOr<bool> JsonHasSome(EvalContext& context, const Datum& list, const Datum& items,
+                                 bool present) {
+  for (const Datum& item : items.list()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool has, JsonHas(context, list, item));
+    if (has == present) return true;
+  }
+  return false;
 }
 
-bool JsonCompares(absl::string_view op, const Datum& a, const Datum& b) {
+absl::StatusOr<bool> JsonCompares(EvalContext& context, absl::string_view op, const Datum& a,
+                                  const Datum& b) {
   if (op[0] == '=' || op[0] == '!') return JsonEquals(a, b, op.size() == 3) == (op[0] == '=');
   if (op[0] == '<' || op[0] == '>') {
     if (!(a.is_number() && b.is_number()) && !(a.is_string() && b.is_string())) return false;
     const int order = OrderCompare(a, b);
     return order == 0 ? op.size() == 2 : (order < 0) == (op[0] == '<');
   }
-  if (op == "in" || op == "nin") return JsonHas(b, a) == (op == "in");
+  if (op == "in" || op == "nin") {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool has, JsonHas(context, b, a));
+    return has == (op == "in");
+  }
   if (op == "contains") {
-    return a.is_string() && b.is_string() ? absl::StrContains(a.string(), b.string())
-                                          : JsonHas(a, b);
+    if (!a.is_string() || !b.is_string()) return JsonHas(context, a, b);
+    return FindText(a.string(), b.string()) != absl::string_view::npos;
   }
   if (op == "size" || op == "empty") {
-    const std::optional<size_t> size = JsonSize(a);
-    return size.has_value() &&
-           JsonEquals(op == "size" ? Count(*size) : Datum::Boolean(*size == 0), b, true);
+    if (!a.is_string() && !a.is_list()) return false;
+    size_t size = a.is_list() ? a.list().size() : 0;
+    if (a.is_string()) {
+      GRAPHDB_ASSIGN_OR_RETURN(size, CountCodePoints(context, a.string()));
+    }
+    return JsonEquals(op == "size" ? Count(size) : Datum::Boolean(size == 0), b, true);
   }
   if (!a.is_list() || !b.is_list()) return false;
-  if (op == "all") return JsonCompares("subsetof", b, a);
-  const auto in_b = [&b](const Datum& item) { return JsonHas(b, item); };
-  if (op == "subsetof") return std::ranges::all_of(a.list(), in_b);
-  return std::ranges::any_of(a.list(), in_b) == (op == "anyof");
+  if (op == "all") return JsonCompares(context, "subsetof", b, a);
+  GRAPHDB_ASSIGN_OR_RETURN(const bool some, JsonHasSome(context, b, a, op != "subsetof"));
+  return some == (op == "anyof");
 }
 
 Datum JsonStatistic(absl::string_view function, const DatumList& items) {
@@ -157,6 +171,7 @@ class JsonSelector {
 
   // Unset if the path needs a part that is missing.
   absl::StatusOr<std::optional<Datum>> Select(const JsonNode& start) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context_, path_.steps.size()));
     const bool definite = IsDefinite(path_);
     GRAPHDB_RETURN_IF_ERROR(Visit(start, 0, "$"));
     if (missing_ && !options_.suppress_errors) return std::nullopt;
@@ -168,18 +183,21 @@ class JsonSelector {
 
  private:
   // After "..", a function takes all that was found, and otherwise each part by itself.
-  std::optional<Datum> ApplyFunction(bool definite) {
+  absl::StatusOr<std::optional<Datum>> ApplyFunction(bool definite) {
     const auto has_parts = [](const JsonNode* node) { return node->value.depth() > 0; };
     const bool together = std::ranges::any_of(path_.steps, &JsonStep::at_any_depth) ||
                           (!definite && !nodes_.empty() && std::ranges::none_of(nodes_, has_parts));
     DatumList items;
     for (const JsonNode* node : nodes_) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context_, 1 + node->parts.size()));
+      if (together) GRAPHDB_RETURN_IF_ERROR(Reserve(context_, node->parts.size() * sizeof(Datum)));
       const DatumList more =
           together ? ItemsOf(node->value) : DatumList(1, JsonFunction(path_, *node));
       items.insert(items.end(), more.begin(), more.end());
     }
     if (together) items = {JsonFunction(path_, {Datum::List(std::move(items))})};
-    if ((!definite && !together) || options_.always_list) return Datum::List(std::move(items));
+    if ((!definite && !together) || options_.always_list)
+      return std::optional(Datum::List(std::move(items)));
     return items.empty() ? std::nullopt : std::optional(items[0]);
   }
 
@@ -237,6 +255,7 @@ class JsonSelector {
       missing_ = missing_ || IsDefiniteUpTo(at);
       return absl::OkStatus();
     }
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context_, step.positions.size()));
     for (const size_t i : PartsFor(node, at)) {
       if (step.kind == JsonStep::Kind::kFilter) {
         // At any depth, a map is tested when the search reaches it.
@@ -345,11 +364,12 @@ class JsonSelector {
   }
 
   absl::StatusOr<bool> Compares(absl::string_view op, const Datum& a, const Datum& b) {
-    GRAPHDB_RETURN_IF_ERROR(CountWork(
-        context_, (1 + a.MemoryBytes() / sizeof(Datum)) * (b.is_list() ? b.list().size() : 1)));
-    if (op != "=~") return JsonCompares(op, a, b);
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context_, a));
+    if (b.is_string()) GRAPHDB_RETURN_IF_ERROR(CountVisit(context_, b));
+    if (op != "=~") return JsonCompares(context_, op, a, b);
     for (const Datum& item : ItemsOf(a)) {
       if (!b.is_string() || item.is_null() || item.depth() > 0) continue;
+      GRAPHDB_RETURN_IF_ERROR(CountVisit(context_, b));
       GRAPHDB_ASSIGN_OR_RETURN(const bool matches,
                                MatchesRegex(PlainText(item), b.string(), context_));
       if (matches) return true;

@@ -67,6 +67,7 @@ class JsonPathParser {
     JsonPath path{.from_root = rest_[0] == '$'};
     rest_.remove_prefix(1);
     while (!rest_.empty() && (depth == 0 || rest_[0] == '.' || rest_[0] == '[')) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context_, 1));
       GRAPHDB_RETURN_IF_ERROR(Reserve(context_, sizeof(JsonStep)));
       JsonStep step{.at_any_depth = absl::ConsumePrefix(&rest_, "..")};
       if (!step.at_any_depth) absl::ConsumePrefix(&rest_, ".");
@@ -75,7 +76,8 @@ class JsonPathParser {
         GRAPHDB_RETURN_IF_ERROR(Bracket(step, depth));
         if (!Take("]")) return Expected("']'");
       } else {
-        absl::string_view name = TakeUntilAny(ends);
+        const bool quoted = depth == 0 && absl::StartsWith(rest_, "'");
+        absl::string_view name = TakeUntilAny(quoted ? ".[" : ends);
         if (absl::ConsumePrefix(&rest_, "(")) return WithFunction(std::move(path), name);
         if (name.empty() && step.at_any_depth) return Expected("a name after '..'");
         if (name.empty()) continue;
@@ -98,6 +100,12 @@ class JsonPathParser {
     return path;
   }
 
+  // A single name without escapes may contain quotes, as in ['it's'].
+  bool AtOneName() const {
+    const size_t end = rest_.find_first_of("],\\");
+    return end != absl::string_view::npos && end >= 2 && rest_.substr(end - 1, 2) == "']";
+  }
+
   absl::Status Bracket(JsonStep& step, int depth) {
     if (Take("*")) {
       step.kind = JsonStep::Kind::kAll;
@@ -105,6 +113,9 @@ class JsonPathParser {
       step.kind = JsonStep::Kind::kFilter;
       GRAPHDB_ASSIGN_OR_RETURN(JsonCondition condition, Junction("||", depth + 1));
       step.filter = std::make_shared<JsonCondition>(std::move(condition));
+    } else if (AtAny("'") && AtOneName()) {
+      const absl::string_view name = TakeUntilAny("]");
+      step.names.emplace_back(name.substr(1, name.size() - 2));
     } else if (AtAny("'\"")) {
       do {
         if (!AtAny("'\"")) return Expected("a name in quotes");
@@ -121,6 +132,7 @@ class JsonPathParser {
     const bool slice = absl::StrContains(text, ':');
     step.kind = slice ? JsonStep::Kind::kSlice : JsonStep::Kind::kPositions;
     for (const absl::string_view part : absl::StrSplit(text, slice ? ':' : ',')) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context_, 1));
       int64_t position = step.positions.empty() ? 0 : INT64_MAX;
       const bool open_end = slice && absl::StripAsciiWhitespace(part).empty();
       if (open_end || absl::SimpleAtoi(part, &position)) {

@@ -25,6 +25,7 @@ namespace {
 // The nodes of one read, and the steps of one Advance, double up to this number.
 constexpr Threshold kBranchesPerRound{"expander-branches", 1024};
 constexpr size_t kFirstRound = 16;
+constexpr size_t kLabelBytesPerStep = 256;  // of work
 constexpr size_t kRecentElements = 10'000;  // that NODE_RECENT and RELATIONSHIP_RECENT remember
 
 struct Verdict {
@@ -154,7 +155,7 @@ class Expander final : public PathExpander {
     size_t work = 0;
     while (work < round_ && !is_done() && (current().steps != nullptr || FindSteps())) {
       Cursor& cursor = current();
-      work += uniqueness_.WorkFor(cursor.length);
+      work += uniqueness_.WorkFor(cursor.length) + label_bytes_ / kLabelBytesPerStep;
       if (cursor.next == cursor.steps->size()) {
         breadth_first_ ? open_.pop_front() : open_.pop_back();
         continue;
@@ -192,6 +193,7 @@ class Expander final : public PathExpander {
 
   void AddLabels(absl::string_view text) {
     const LabelFilter& filter = by_labels_.emplace_back(text);
+    label_bytes_ = std::max(label_bytes_, text.size());
     labels_end_ = labels_end_ || filter.Names(NodeRole::kEnd) || filter.Names(NodeRole::kLast);
   }
   void AddTypes(absl::string_view text) { by_types_.emplace_back(call_, RelationshipFilter(text)); }
@@ -282,6 +284,7 @@ class Expander final : public PathExpander {
   // Both repeat along a path.
   std::vector<LabelFilter> by_labels_;
   std::deque<Neighbors> by_types_;
+  size_t label_bytes_ = 0;   // of the longest filter
   bool labels_end_ = false;  // only the nodes that a label marks as ends end a result
   std::map<NodeRole, std::set<ElementId>> by_nodes_;
 

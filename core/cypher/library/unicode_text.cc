@@ -80,6 +80,15 @@ std::optional<std::string> NormalizeText(absl::string_view text, absl::string_vi
   });
 }
 
+bool BeginsNormalizationUnit(char32_t code_point) {
+  UErrorCode error = U_ZERO_ERROR;
+  const icu::Normalizer2* const canonical = icu::Normalizer2::getNFCInstance(error);
+  const icu::Normalizer2* const compatible = icu::Normalizer2::getNFKCInstance(error);
+  GRAPHDB_CHECK(U_SUCCESS(error) != 0) << u_errorName(error);
+  const auto point = static_cast<UChar32>(code_point);
+  return canonical->hasBoundaryBefore(point) != 0 && compatible->hasBoundaryBefore(point) != 0;
+}
+
 std::u32string CodePointsOf(absl::string_view text) {
   std::u32string points;
   while (!text.empty()) {

@@ -23,6 +23,8 @@ absl::string_view TrimText(absl::string_view text, bool front, bool back,
 
 // Unset unless `form` is NFC, NFD, NFKC or NFKD.
 std::optional<std::string> NormalizeText(absl::string_view text, absl::string_view form);
+// Whether no normal form combines or reorders this code point with those before it.
+bool BeginsNormalizationUnit(char32_t code_point);
 
 // A byte that is not valid UTF-8 counts as a code point of that value.
 std::u32string CodePointsOf(absl::string_view text);

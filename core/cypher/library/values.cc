@@ -141,6 +141,15 @@ ValueSet::ValueSet(const DatumList& values) {
   for (const Datum& value : values) Number(value);
 }
 
+absl::StatusOr<ValueSet> ValueSet::Of(EvalContext& context, const DatumList& values) {
+  ValueSet set;
+  for (const Datum& value : values) {
+    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, value));
+    set.Number(value);
+  }
+  return set;
+}
+
 size_t ValueSet::Number(const Datum& value) {
   const std::string key = KeyOf(value);
   if (const size_t* const known = numbers_.Find(key)) return *known;

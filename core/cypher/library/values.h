@@ -3,6 +3,7 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
@@ -13,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/lookup_map.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/expression/functions.h"
 
 namespace graphdb::cypher::library {
@@ -69,11 +71,38 @@ void WarnOfOtherOptions(EvalContext& context, absl::string_view call, const Datu
 absl::Status AllowText(EvalContext& context, uint64_t bytes, uint64_t times = 1);
 absl::Status AllowItems(EvalContext& context, uint64_t items, uint64_t times = 1);
 
+// Counts one pass over all of a value, as for its hash or its text.
+inline absl::Status CountVisit(EvalContext& context, const Datum& value) {
+  return CountWork(context, 1 + value.MemoryBytes() / sizeof(Datum));
+}
+
+// A stable sort that counts its work as it goes.
+template <typename Item, typename Less>
+absl::Status SortCounted(EvalContext& context, std::vector<Item>& items, const Less& less) {
+  constexpr size_t kFirstRun = 1024;
+  const auto at = [&items](size_t i) {
+    return items.begin() + static_cast<ptrdiff_t>(std::min(i, items.size()));
+  };
+  for (size_t run = kFirstRun; run == kFirstRun || run / 2 < items.size(); run *= 2) {
+    for (size_t begin = 0; begin < items.size(); begin += run) {
+      GRAPHDB_RETURN_IF_ERROR(CountWork(context, std::min(run, items.size() - begin)));
+      if (run == kFirstRun) {
+        std::stable_sort(at(begin), at(begin + run), less);
+      } else {
+        std::inplace_merge(at(begin), at(begin + run / 2), at(begin + run), less);
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Two values are the same if DISTINCT would take them to be.
 class ValueSet {
  public:
   ValueSet() = default;
   explicit ValueSet(const DatumList& values);
+  // For a list that may be long.
+  static absl::StatusOr<ValueSet> Of(EvalContext& context, const DatumList& values);
 
   // Returns the number of the value, which counts from 0 in the order of first insertion.
   size_t Number(const Datum& value);
