@@ -40,6 +40,8 @@ class PropertyMerger {
         known->second = value;
       } else if (strategy == "combine") {
         if (!added) known->second = Combined(known->second, value);
+        const size_t items = known->second.is_list() ? known->second.list().size() : 1;
+        GRAPHDB_RETURN_IF_ERROR(CountWork(call_.eval(), items));
       } else if (strategy != "discard") {
         return InvalidArgument(call_.name(), "properties must be overwrite, discard or combine");
       }
