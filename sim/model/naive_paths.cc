@@ -49,6 +49,7 @@ class TrailLister {
     for (auto it = graph_.edges().lower_bound(paths_.first_e);
          it != graph_.edges().end() && it->first <= paths_.last_e; ++it) {
       const auto& [e, edge] = *it;
+      if (!edge.properties.contains("e")) continue;  // `SET r = {}` has removed the number
       const bool out = edge.from == at && wanted.direction != Hop::Direction::kIn;
       const bool in = edge.to == at && wanted.direction != Hop::Direction::kOut;
       const int64_t next = out ? edge.to : edge.from;
