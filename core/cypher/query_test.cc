@@ -283,10 +283,11 @@ TEST(QueryTest, OneRowCannotTakeTheProcessDown) {
            // Refused as soon as they have too much memory, not once they are whole.
            std::pair{"RETURN [x IN range(1, 100000) | range(1, 100000)]", "memory_bytes_max"},
            std::pair{"RETURN reduce(s = 'a', x IN range(1, 100) | s + s)", "stopped"},
-           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | tail(a))", "stopped"},
+           // A queue takes linear time.
+           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | tail(a))", "OK"},
            std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | reverse(a))",
                      "stopped"},
-           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | a[1..])", "stopped"},
+           std::pair{"RETURN reduce(a = range(1, 5000), x IN range(1, 5000) | a[1..])", "OK"},
            std::pair{"WITH reduce(s = 'a', x IN range(1, 16) | s + s) AS s "
                      "RETURN [x IN range(1, 5000) | substring(s, 60000, 1)]",
                      "stopped"},

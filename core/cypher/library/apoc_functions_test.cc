@@ -364,7 +364,9 @@ TEST(ApocFunctionsTest, LongCallsCanBeStoppedAsTheyGo) {
         "apoc.json.path('[\"' + apoc.text.repeat(t, 20) + '\"]')",
         "apoc.json.path(apoc.convert.toJson([l[..500]]), '$[?(@ subsetof @)]')"}) {
     size_t interrupts = 0;
+    Random random(1);
     RunOptions options;
+    options.execute.random = &random;
     options.execute.interrupt = [&interrupts](uint64_t) {
       ++interrupts;
       return absl::OkStatus();

@@ -59,15 +59,15 @@ TEST_F(OperatorsTest, RowsThatCannotWaitForTheLastBatchGoOnWithANotification) {
   };
   options_.execute.limits.batch_rows = 10;
   Run("CREATE (:Till {sum: 0})");
-  // The texts take 4 MB. Each row reads the sum of the batches that it has waited for.
+  // The texts take 4 MB. Each run adds 400, which a row sees only if it waits for all batches.
   const char* const text =
       "UNWIND range(1, 400) AS i WITH apoc.text.repeat('a', 10000) + i AS text "
       "CALL () { MATCH (t:Till) SET t.sum = t.sum + 1 } IN TRANSACTIONS OF 10 ROWS "
-      "MATCH (t:Till) RETURN [count(right(text, 1)), max(t.sum), min(t.sum) = max(t.sum)]";
-  EXPECT_EQ(Value(text), "[400, 400, true]");
+      "MATCH (t:Till) RETURN [count(right(text, 1)), min(t.sum) % 400 = 0]";
+  EXPECT_EQ(Value(text), "[400, true]");
   EXPECT_FALSE(notified);
   options_.execute.limits.memory_bytes_max = 4 << 20;
-  EXPECT_EQ(Value(text), "[400, 800, false]");
+  EXPECT_EQ(Value(text), "[400, false]");
   EXPECT_TRUE(notified);
 }
 

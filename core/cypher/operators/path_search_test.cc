@@ -234,12 +234,12 @@ TEST_F(PathSearchTest, EndsOnAGridWithLittleWork) {
 TEST_F(PathSearchTest, AFurtherHopIsNotScannedForTheSakeOfASearch) {
   Rows("UNWIND range(1, 500) AS i CREATE (:T {id: i})-[:R]->()-[:R]->()-[:R]->({last: i})");
   Rows("CREATE INDEX FOR (n:T) ON (n.id)");
-  const absl::StatusOr<QueryResult> result =
-      RunQuery(graph_, "MATCH (:T {id: 7})-[:R*2..]->(b)-[:R]->(c) RETURN DISTINCT b.last, c.last");
-  ASSERT_TRUE(result.ok()) << result.status();
-  ASSERT_EQ(result->rows.size(), 1u);
-  EXPECT_EQ(Datum::List(result->rows[0]).ToString(), "[null, 7]");
-  EXPECT_EQ(result->calls.nodes_found, 1);
+  const std::string text =
+      "MATCH (:T {id: 7})-[:R*2..]->(b)-[:R]->(c) RETURN DISTINCT b.last, c.last";
+  EXPECT_EQ(Sorted(text), "[null, 7]");
+  EXPECT_EQ(Sorted("EXPLAIN " + text).find("PathSearch"), std::string::npos);
+  EXPECT_NE(Sorted("EXPLAIN MATCH (:T {id: 7})-[:R*2..]->(b) RETURN DISTINCT b").find("PathSearch"),
+            std::string::npos);
 }
 
 TEST_F(PathSearchTest, ASearchFromBothEndsStopsWhereTheyMeet) {

@@ -34,10 +34,10 @@ constexpr char kCompound[] =
     R"([awn](?:[._-][awn])*@[awn](?:[.-][awn])+|[aw][&@][aw]|[aw](?:'[aw])+|(?:a\.){2,})"
     R"(|[awn](?:\.[awn])+|(?:[awn][-_/.,])?n(?:[-_/.,][awn][-_/.,]n)*(?:[-_/.,][awn])?|[awnc])";
 
-const RE2* NewLongestMatcher(const char* expression) {
+std::unique_ptr<const RE2> NewLongestMatcher(const char* expression) {
   RE2::Options options(RE2::Latin1);
   options.set_longest_match(true);
-  return new RE2(expression, options);
+  return std::make_unique<const RE2>(expression, options);
 }
 
 // How a run of such characters becomes tokens.
@@ -106,8 +106,7 @@ char ShapeOf(UChar32 code_point) {
   return alone ? 'c' : 'a';
 }
 
-void DivideClassic(absl::string_view text, Tokenizer::Take take) {
-  static const RE2* const kMatcher = NewLongestMatcher(kCompound);
+void DivideClassic(const RE2& compounds, absl::string_view text, Tokenizer::Take take) {
   // A run of letters and digits is one piece: 'n' with a digit, and otherwise 'w' if it is longer
   // than one letter.
   std::string shapes;
@@ -127,7 +126,7 @@ void DivideClassic(absl::string_view text, Tokenizer::Take take) {
   for (size_t at = 0; at < shapes.size();) {
     re2::StringPiece found;
     const size_t end = std::min(shapes.size(), at + kCompoundPiecesMax);
-    if (!kMatcher->Match(shapes, at, end, RE2::ANCHOR_START, &found, 1)) {
+    if (!compounds.Match(shapes, at, end, RE2::ANCHOR_START, &found, 1)) {
       ++at;
       continue;
     }
@@ -141,10 +140,13 @@ void DivideClassic(absl::string_view text, Tokenizer::Take take) {
 Tokenizer::Tokenizer(Tokens tokens, uint32_t version)
     : tokens_(tokens),
       version_(version),
-      breaks_(tokens <= Tokens::kWordsAndAddresses ? OpenWordBreaks() : nullptr) {}
+      breaks_(tokens <= Tokens::kWordsAndAddresses ? OpenWordBreaks() : nullptr) {
+  if (tokens == Tokens::kClassic) matcher_ = NewLongestMatcher(kCompound);
+  if (tokens == Tokens::kWordsAndAddresses) matcher_ = NewLongestMatcher(kAddress);
+}
 
 void Tokenizer::Divide(absl::string_view text, Take take) {
-  if (tokens_ == Tokens::kClassic) return DivideClassic(text, take);
+  if (tokens_ == Tokens::kClassic) return DivideClassic(*matcher_, text, take);
   if (tokens_ != Tokens::kWordsAndAddresses) return DivideRuns(text, take);
   for (const absl::string_view part : absl::StrSplit(text, absl::ByAnyChar(" \t\r\n"))) {
     DivideAddresses(part, take);
@@ -152,12 +154,11 @@ void Tokenizer::Divide(absl::string_view text, Take take) {
 }
 
 void Tokenizer::DivideAddresses(absl::string_view text, Take take) {
-  static const RE2* const kMatcher = NewLongestMatcher(kAddress);
   re2::StringPiece found;
   size_t done = 0;
   while (
       text.size() <= kAddressBytesMax &&
-      kMatcher->Match({text.data(), text.size()}, done, text.size(), RE2::UNANCHORED, &found, 1)) {
+      matcher_->Match({text.data(), text.size()}, done, text.size(), RE2::UNANCHORED, &found, 1)) {
     const auto start = static_cast<size_t>(found.data() - text.data());
     DivideRuns(text.substr(done, start - done), take);
     take(text.substr(start, found.size()));

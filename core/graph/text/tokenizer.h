@@ -3,9 +3,11 @@
 // One thread at a time.
 #pragma once
 
+#include <re2/re2.h>
 #include <unicode/ubrk.h>
 
 #include <cstdint>
+#include <memory>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
@@ -39,6 +41,7 @@ class Tokenizer {
   const Tokens tokens_;
   const uint32_t version_;
   icu::LocalUBreakIteratorPointer breaks_;
+  std::unique_ptr<const RE2> matcher_;  // of compounds or addresses, if the tokens have them
 };
 
 }  // namespace graphdb::text

@@ -8,6 +8,7 @@
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
 #include "core/graph/schema_proto.h"
+#include "core/graph/text/analyzer.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/vector_search.h"
 #include "core/shard/planted.h"

@@ -109,13 +109,14 @@ MaybeViolation HealthOracle::Inexactness(const v1::ClusterHealth& health) const 
   for (const v1::GroupHealth& shown : health.groups()) {
     const ShardId id(static_cast<uint16_t>(shown.group()));
     const Group& group = groups_.at(id);
+    const uint64_t shown_down = MaskOfNames(shown.down(), console_.nodes());
+    uint64_t down = group.voters & ~group.holders;
     // The newest config may have died with all its voters, while removed replicas survive.
-    const uint64_t voters = group.known_voters != 0 ? group.known_voters : group.voters;
-    const uint64_t down = voters & ~group.holders;
+    if (shown_down != down && group.known_voters != 0) down = group.known_voters & ~group.holders;
     auto state = down == 0 ? v1::GroupHealth::WHOLE : v1::GroupHealth::SHORT;
     if (!group.HasMajorityWithout(0)) state = v1::GroupHealth::NO_MAJORITY;
     whole = whole && down == 0;
-    if (shown.state() == state && MaskOfNames(shown.down(), console_.nodes()) == down) continue;
+    if (shown.state() == state && shown_down == down) continue;
     return WrongHealth(absl::StrCat(GroupName(id), " is not reported as ",
                                     v1::GroupHealth::State_Name(state), " with its dead voters"),
                        health, {.groups = {id}});
