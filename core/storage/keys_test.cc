@@ -116,7 +116,7 @@ TEST(RestoreMarkerTest, GoldenBytes) {
     EXPECT_FALSE(DecodeRestoreMarker(bytes.substr(0, size)).ok());
   }
   std::string newer = bytes;
-  newer[0] = 6;
+  newer[0] = 7;
   EXPECT_EQ(DecodeRestoreMarker(newer).status().code(), absl::StatusCode::kUnimplemented);
   EXPECT_TRUE(CheckRestoreFinished(marker).ok());
   marker.state = RestoreMarker::State::kInProgress;

@@ -153,7 +153,8 @@ const hit = hits.find((h) => h.box && h.box[0] > LABEL_WIDTH && WANTED &&
 return hit ? [...pointOn(...middle(hit.box)), hit.item.text || String(hit.item.start)] : null;
 """
 A_WITNESS = A_HIT.replace("WANTED", "h.item.type === 'op' && h.item.witness")
-A_TRANSACTION = A_HIT.replace("WANTED", "h.item.type === 'txn' && h.item.named && h.item.op")
+A_TRANSACTION = A_HIT.replace(
+    "WANTED", "h.item.type === 'txn' && h.item.named && h.item.op && h.item.commit > 0")
 # What is marked as the witness, and whether it lies in what is seen of the lanes.
 MARKED = """
 const pane = byId('scroller').getBoundingClientRect();
@@ -205,7 +206,7 @@ def check_clicks(browser):
 
 def check_transaction(browser):
     """From its bar on a shard to its steps, and on to the client's operation."""
-    browser.run("const first = txns.find((t) => t.named && t.op && t.steps.length > 1);"
+    browser.run("const first = txns.find((t) => t.named && t.op && t.commit > 0);"
                 "show(first.at - 3000, first.until + 3000)")
     browser.settle()
     transaction = browser.run(A_TRANSACTION)

@@ -101,8 +101,6 @@ std::string LegNumbersText(const NaivePaths::Leg& leg, size_t number) {
                       "1[i].e])");
 }
 
-}  // namespace
-
 Statement DrawPathStatement(const StatementPlace& place, Random& rng) {
   Statement statement;
   NaivePaths& paths = statement.query.paths.emplace();
@@ -124,6 +122,15 @@ Statement DrawPathStatement(const StatementPlace& place, Random& rng) {
   if (paths.asks == PathAsks::kStarts) statement.columns.resize(1);
   if (paths.asks == PathAsks::kEnds) statement.columns.resize(2);
   return statement;
+}
+
+}  // namespace
+
+void MayAskForPaths(const StatementPlace& place, Random rng, Statement* statement) {
+  if (statement->writes || statement->command || statement->plain_plan) return;
+  Random paths(StreamSeed(rng.Next(), "paths", 0));
+  if (!statement->refused.empty() || !paths.Chance(1, 6)) return;
+  *statement = DrawPathStatement(place, paths);
 }
 
 std::string ToCypher(const NaivePaths& paths) {

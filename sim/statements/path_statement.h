@@ -11,7 +11,8 @@
 
 namespace graphdb::sim {
 
-Statement DrawPathStatement(const StatementPlace& place, Random& rng);
+// Replaces some reads by a path search. That has a random stream of its own, so `rng` is a copy.
+void MayAskForPaths(const StatementPlace& place, Random rng, Statement* statement);
 std::string ToCypher(const NaivePaths& paths);
 
 }  // namespace graphdb::sim

@@ -122,12 +122,7 @@ PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
   Region& region = RegionOf(context.client);
   region.place.settled = Settled(region);
   DrawNext(&region, /*only_reads=*/false, rng);
-  // Some reads give way to a path search, which has a random stream of its own.
-  const Statement& drawn = region.asked;
-  if (!hubs_ && !drawn.writes && !drawn.command && !drawn.plain_plan && drawn.refused.empty()) {
-    Random paths(StreamSeed(Random(rng).Next(), "paths", 0));
-    if (paths.Chance(1, 6)) region.asked = DrawPathStatement(region.place, paths);
-  }
+  if (!hubs_) MayAskForPaths(region.place, rng, &region.asked);
   ++region.operations;
   region.place.next_k += region.asked.nodes;
   region.place.next_e += region.asked.edges;

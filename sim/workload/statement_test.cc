@@ -6,6 +6,7 @@
 
 #include "core/cypher/api/query.h"
 #include "sim/statements/expression_draw.h"
+#include "sim/statements/path_statement.h"
 #include "sim/workload/queries.h"
 
 namespace graphdb::sim {
@@ -78,6 +79,16 @@ TEST(StatementTest, TextSaysWhatIsMeant) {
   EXPECT_EQ(query.parameters().entries(0).value().int_value(), 3);
 }
 
+// Where the model allows a choice, equal rows take its paths in turn.
+void ChoosePaths(std::vector<std::vector<NaiveValue>>& rows) {
+  for (size_t i = 0; i < rows.size(); ++i) {
+    const NaiveMap* const choice = rows[i].back().As<NaiveMap>();
+    if (choice == nullptr) continue;
+    const NaiveList paths = *choice->begin()->second.As<NaiveList>();
+    rows[i].back() = paths[i % paths.size()];
+  }
+}
+
 // What a correct engine with one client would answer.
 struct Client {
   Statement last;
@@ -108,7 +119,9 @@ struct Client {
     outcome.outcome = Outcome::kOk;
     outcome.reason = v1::REASON_NONE;
     for (const std::string& column : statement.columns) outcome.rows.add_columns(column);
-    for (const auto& values : Comparable(statement, answer).rows) {
+    auto rows = Comparable(statement, answer).rows;
+    if (statement.query.paths) ChoosePaths(rows);
+    for (const auto& values : rows) {
       v1::Row* row = outcome.rows.add_rows();
       for (const NaiveValue& value : values) ToProto(value, row->add_values());
     }
@@ -136,6 +149,7 @@ struct Client {
       place.settled = settled;
       *statement = last;
       if (!AskOtherwise(statement, copy)) *statement = DrawStatement(place, copy);
+      MayAskForPaths(place, copy, statement);
       if (ToQuery(*statement).ShortDebugString() == asked) break;
       EXPECT_TRUE(settled) << "another statement than planned: " << asked;
     }
