@@ -125,6 +125,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"search-page-nodes", 1, 4},
     {"own-step-nodes", 1, 3},
     {"kept-ids", 1, 4},
+    {"excess-ids", 1, 4},
     {"footprint-bytes", 16, 256},
     {"spare-timestamps", 1, 3},
     {"quiet-turns", 1, 4},

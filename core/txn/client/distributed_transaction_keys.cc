@@ -155,8 +155,19 @@ AsyncOr<uint64_t> DistributedTransaction::ChooseNodeId(const graph::Node& node) 
     const std::optional<std::string> value = ConstrainedValue(set, node);
     if (value.has_value()) shard = map.ShardOf(storage::SlotOfKey(shard::UniqueKeyOf(*value, 0)));
   }
-  if (!shard.has_value()) co_return co_await manager_.ids().Next();
-  co_return co_await manager_.ids().NextOn(*shard);
+  if (shard.has_value()) co_return co_await manager_.ids().NextOn(*shard);
+  // In a small transaction, each further shard would add two log entries to the commit.
+  constexpr size_t kSmallWritesMax = 32;
+  constexpr size_t kShardsMax = 64;  // with more, too many ids would be skipped
+  std::vector<ShardId> updated;
+  if (map.shards().size() > 1 && map.shards().size() <= kShardsMax &&
+      writes_.size() <= kSmallWritesMax) {
+    for (const auto& [key, write] : writes_) {
+      if (!write.create) updated.push_back(map.ShardOf(storage::SlotOfKey(key)));
+    }
+  }
+  if (updated.empty()) co_return co_await manager_.ids().Next();
+  co_return co_await manager_.ids().NextPreferring(std::move(updated));
 }
 
 // Unique keys do not count toward the limits of a transaction.

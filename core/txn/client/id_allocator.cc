@@ -1,6 +1,7 @@
 #include "core/txn/client/id_allocator.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
@@ -10,6 +11,9 @@ namespace graphdb::txn {
 namespace {
 
 constexpr Threshold kKeptPerShardMax{"kept-ids", 64};
+// A preferred shard may exceed its share by a quarter and this many ids.
+constexpr Threshold kExcessIds{"excess-ids", 256};
+constexpr uint64_t kShareExcessDivisor = 4;
 
 }  // namespace
 
@@ -44,6 +48,10 @@ AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
     kept.pop_front();
     if (id > client_.IdFloor()) co_return id;
   }
+  co_return co_await NewestOn(shard);
+}
+
+AsyncOr<uint64_t> IdAllocator::NewestOn(ShardId shard) {
   for (;;) {  // ids spread evenly, so it takes about as many rounds as there are shards
     while (!HasBlock()) {
       const auto shards = static_cast<uint32_t>(client_.map().shards().size());
@@ -60,6 +68,18 @@ AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
 AsyncOr<uint64_t> IdAllocator::NextBeside(ElementId node) {
   const shard::ShardMap& map = client_.map();
   return map.shards().size() <= 1 ? Next() : NextOn(map.ShardOf(storage::SlotOf(node)));
+}
+
+AsyncOr<uint64_t> IdAllocator::NextPreferring(std::vector<ShardId> shards) {
+  const auto given = [this](ShardId shard) { return preferred_[shard]; };
+  const ShardId emptiest = std::ranges::min(shards, {}, given);
+  const uint64_t share = preferred_total_ / client_.map().shards().size();
+  const bool has_room = given(emptiest) < share + share / kShareExcessDivisor + kExcessIds();
+  AsyncOr<uint64_t> draw = has_room ? NewestOn(emptiest) : Next();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id, co_await std::move(draw));
+  ++preferred_[client_.map().ShardOf(storage::SlotOfRaw(id))];
+  ++preferred_total_;
+  co_return id;
 }
 
 void IdAllocator::DropBlock() {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <vector>
 
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/shard_client.h"
@@ -27,6 +28,9 @@ class IdAllocator {
   AsyncOr<uint64_t> NextOn(ShardId shard);
   // Likewise on the shard of `node`.
   AsyncOr<uint64_t> NextBeside(ElementId node);
+  // An id on one of `shards`, unless each has had much more than its share of such ids. Like those
+  // of Next, these ids ascend.
+  AsyncOr<uint64_t> NextPreferring(std::vector<ShardId> shards);
   // The numbers at hand are not used, because ids that clients chose lie among them.
   void DropBlock();
 
@@ -40,6 +44,7 @@ class IdAllocator {
   Task<absl::Status> TakeBlock(uint32_t count);
   // Requires HasBlock().
   uint64_t TakeId();
+  AsyncOr<uint64_t> NewestOn(ShardId shard);
 
   ShardClient& client_;
   const uint32_t block_size_;
@@ -47,6 +52,9 @@ class IdAllocator {
   uint32_t growth_ = 1;
   Instant quick_until_;  // of the current block
   std::map<ShardId, std::deque<uint64_t>> kept_;
+  // The ids that NextPreferring has given out.
+  std::map<ShardId, uint64_t> preferred_;
+  uint64_t preferred_total_ = 0;
 };
 
 }  // namespace graphdb::txn

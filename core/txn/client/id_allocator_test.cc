@@ -81,6 +81,29 @@ TEST(IdAllocatorTest, AnIdBesideANodeIsPlainFreshAndOnItsShard) {
   }
 }
 
+TEST(IdAllocatorTest, PreferredIdsAscendAndDoNotCrowdOneShard) {
+  constexpr uint64_t kShards = 9;
+  constexpr uint64_t kIds = 90'000;
+  IdSource source;
+  source.shards = shard::ShardMap::Equal(kShards);
+  IdAllocator ids(source, 100);
+  uint64_t last = 0;
+  uint64_t on_hub = 0;
+  for (uint64_t i = 0; i < kIds; ++i) {
+    const uint64_t id = IdFrom(ids.NextPreferring({ShardId(4)}));
+    ASSERT_GT(id, std::exchange(last, id));
+    if (source.shards.ShardOf(storage::SlotOfRaw(id)) == ShardId(4)) ++on_hub;
+    if (i == 99) EXPECT_EQ(on_hub, 100u);
+  }
+  EXPECT_LT(on_hub, kIds / kShards * 13 / 10);
+  for (uint16_t i = 0; i < 900; ++i) {
+    const ShardId wanted(5 + i % 4);
+    EXPECT_EQ(
+        source.shards.ShardOf(storage::SlotOfRaw(IdFrom(ids.NextPreferring({ShardId(4), wanted})))),
+        wanted);
+  }
+}
+
 TEST(IdAllocatorTest, KeptIdsAreDroppedWhenAnImportRaisesTheFloor) {
   IdSource source;
   source.shards = shard::ShardMap::Equal(4);
