@@ -31,6 +31,7 @@ struct Ports : env::Clock, env::Workers, env::EventLog, ClientService::Origin {
     ++checks;
   }
   bool SliceIsOver() override { return false; }
+  bool Pause(absl::FunctionRef<bool()> wanted) override { return wanted(); }
   size_t threads() const override { return 1; }
   int64_t AddReservedBytes(int64_t bytes) override { return bytes; }
   void Log(env::LogLevel /*level*/, absl::string_view /*component*/,

@@ -222,6 +222,7 @@ ProgramOptions World::ConfigOf(NodeId node) const {
 }
 
 void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare) {
+  GRAPHDB_CHECK(node.value() < slots_.size()) << "there is no " << NodeName(node);
   Slot& slot = slots_[node.value()];
   if (slot.lost || slot.gone) return;
   slot.wanted_up = true;
