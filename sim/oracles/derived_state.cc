@@ -177,6 +177,10 @@ void DerivedState::Impl::OnBatch(NodeId id, ShardId group, LogIndex index,
 
 // Every shard has served a read at `ts`, so its most advanced replica has all commits up to there.
 void DerivedState::Impl::OnImage(NodeId id, const image::GraphImage& image, Timestamp ts) {
+  // Until the damage is repaired, an image may come from the damaged replica.
+  for (uint32_t n = 0; n < nodes_.size(); ++n) {
+    if (world_.Corrupted(NodeId(n))) return;
+  }
   const std::pair seen(&image, versions_);
   if (credit_ < 0 || std::exchange(last_image_, seen) == seen) return;
   const v1::MetaStateView& meta = Running(id)->memory().meta;
@@ -184,7 +188,7 @@ void DerivedState::Impl::OnImage(NodeId id, const image::GraphImage& image, Time
   std::set<ShardId> shards;
   for (uint32_t n = 0; n < nodes_.size(); ++n) {
     const cluster::Node* const node = Running(NodeId(n));
-    if (node == nullptr || world_.Corrupted(NodeId(n))) continue;
+    if (node == nullptr) continue;
     const cluster::MemoryView memory = node->memory();
     if (memory.installs_snapshot || memory.meta.cluster_id() != meta.cluster_id() ||
         memory.meta.history().id() != meta.history().id()) {

@@ -143,7 +143,7 @@ bool ImageCache::LoadFor(uint64_t reads, Instant until) {
 
 Task<bool> ImageCache::Load() {
   const Instant begun = Now();
-  const std::string history = context_.host.Meta().history().id();
+  const std::string origin = Origin();
   DatedImage loaded;
   const txn::TransactionManager::Body body =
       [&](txn::GraphTransaction& transaction) -> txn::AsyncOr<std::string> {
@@ -173,9 +173,9 @@ Task<bool> ImageCache::Load() {
       absl::StrCat("the read cache holds ", image.nodes.live(), " nodes and ",
                    image.relationships.live(), " relationships in ", image.bytes() >> 20, " MiB",
                    complete ? "" : ", without some of their properties"));
-  if (listener_ && history == context_.host.Meta().history().id()) listener_(image, loaded.ts);
+  if (listener_ && origin == Origin()) listener_(image, loaded.ts);
   newest_ = std::move(loaded);
-  history_ = history;
+  origin_ = origin;
   ++loads_;
   moved_at_ = begun;
   used_at_ = Now();
@@ -192,9 +192,9 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
     moved = co_await MoveImage(Source(), *std::move(moved), ts);
   }
   if (!newest_.has_value() || load != loads_) co_return moved;
-  if (history_ != context_.host.Meta().history().id()) {
-    Drop("the cluster has been recovered");
-    co_return absl::FailedPreconditionError("the image is of another history");
+  if (origin_ != Origin()) {
+    Drop("the cluster has been recovered, or damage has been found or repaired");
+    co_return absl::FailedPreconditionError("the image is of another origin");
   }
   if (moved.ok() && listener_) listener_(*moved->image, ts);
   if (!moved.ok() && !IsLasting(moved.status())) paused_until_ = Now() + kPauseMin;
@@ -210,8 +210,23 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
   co_return moved;
 }
 
+std::string ImageCache::Origin() const {
+  return absl::StrCat(context_.host.Meta().history().id(), " ", damage_changes_);
+}
+
+// The image may have been loaded from a replica before its damage was known.
+void ImageCache::WatchDamage() {
+  std::vector<uint32_t> damaged;
+  for (const v1::MetaMember& member : context_.host.Meta().members()) {
+    const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
+    if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
+  }
+  if (std::exchange(damaged_nodes_, damaged) != damaged) ++damage_changes_;
+}
+
 // The shards keep their journals for about the life of a transaction.
 void ImageCache::Tick() {
+  if (!GRAPHDB_MUTANT("rule-D2.empties-caches")) WatchDamage();
   if (!newest_.has_value() || refreshing_ || Now() - moved_at_ < transactions_.limits().life / 4) {
     return;
   }

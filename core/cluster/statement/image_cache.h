@@ -66,6 +66,9 @@ class ImageCache {
 
   ImageSource Source() const;
   bool IsEnabled() const;
+  // An image may be used only while this is what it was when the load began.
+  std::string Origin() const;
+  void WatchDamage();
   // Starts a load if statements have read enough for one. Returns whether this one should wait.
   bool LoadFor(uint64_t reads, Instant until);
   Task<bool> Load();
@@ -80,7 +83,7 @@ class ImageCache {
   ImageListener listener_;  // may be null
 
   std::optional<DatedImage> newest_;
-  std::string history_;                             // of the database when newest_ was loaded
+  std::string origin_;                              // of newest_
   uint64_t loads_ = 0;                              // so it names the load that newest_ comes from
   std::weak_ptr<const image::GraphImage> dropped_;  // statements may still use it
   Instant moved_at_;
@@ -96,6 +99,9 @@ class ImageCache {
   uint64_t missed_ = 0;     // elements that statements have read from the shards since an image
   LookupMap<std::string, Expectation> expected_;  // by the text of a statement
   uint64_t opened_ = 0;
+
+  std::vector<uint32_t> damaged_nodes_;
+  uint64_t damage_changes_ = 0;
 };
 
 }  // namespace graphdb::cluster::statement

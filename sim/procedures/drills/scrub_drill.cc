@@ -228,6 +228,22 @@ class DamageDrill {
                          values.size(), {.groups = {shard_}});
   }
 
+  // If the run has a read cache, this loads it.
+  CallResult CountIntactThrough(NodeId gateway) {
+    return console_.Call(
+        gateway, CypherCommand(absl::StrCat("MATCH (n) WHERE n.v + '' STARTS WITH '", kMarkedValue,
+                                            "' RETURN count(n)")));
+  }
+
+  void ExpectIntactAnswers() {
+    for (const NodeId node : console_.nodes()) {
+      const CallResult result = CountIntactThrough(node);
+      if (!Succeeded(result)) continue;
+      console_.ExpectEqual("the intact nodes that a statement finds", kMarkedNodes,
+                           result.response.rows().rows(0).values(0).int_value(), {.nodes = {node}});
+    }
+  }
+
   StoreId StoreOf(NodeId node) {
     const Program* const program = world_.program(node);
     return program == nullptr ? StoreId() : program->MemberStore();
@@ -272,6 +288,7 @@ class DamageDrill {
     Plant(victim, harm, harm == Harm::kUnreadable || console_.rng().Chance(1, 3));
     // Before a scrub, nothing can tell an altered value from a true one.
     if (harm != Harm::kAlter) ExpectExactSnapshotOrError();
+    if (harm == Harm::kAlter) CountIntactThrough(console_.DrawGateway());
     if (console_.rng().Chance(1, 2)) writes_.WriteDurably(1);
     ExpectFindings();
     if (console_.rng().Chance(1, 3)) console_.Reboot(victim);
@@ -297,6 +314,7 @@ class DamageDrill {
     console_.Expect(StoreOf(victim) != store, NodeName(victim) + " has kept its identity");
     for (const NodeId node : console_.nodes()) ExpectIntact(node);
     ExpectAllEqual(console_);
+    ExpectIntactAnswers();
     writes_.Check(victim);
     GRAPHDB_COVER("drill.damage_healed");
   }
