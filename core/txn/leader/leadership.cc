@@ -274,6 +274,8 @@ void Leadership::On(const shard_event::Timer& event) {
     janitor_timer_ = 0;
     OnJanitor();
   } else if (reservations_.OnTimer(event.id)) {
+    // A prepare that its own abort has overtaken would otherwise stay until the janitor comes.
+    for (const Timestamp start_ts : reservations_.Overdue()) watches_.AskHome(start_ts);
     writes_.ContinueYielding();
   } else if (!floor_.TakeTimer(event.id)) {
     watches_.OnTimer(event.id);

@@ -217,6 +217,17 @@ void Reservations::OnApplied(const shard::ApplyResult& result) {
   }
 }
 
+std::set<Timestamp> Reservations::Overdue() const {
+  std::set<Timestamp> overdue;
+  for (const auto& [priority, held] : held_) {
+    const std::optional<Waiter>& waiter = held.waiter;
+    if (!waiter.has_value() || !waiter->prepared.has_value() || ticks_ - waiter->since < 2)
+      continue;
+    overdue.insert(waiter->prepared->begin(), waiter->prepared->end());
+  }
+  return overdue;
+}
+
 void Reservations::ArmTimer() {
   if (timer_ != 0) return;
   timer_ = outbox_.NextId();

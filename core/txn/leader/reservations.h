@@ -49,6 +49,8 @@ class Reservations {
 
   // The reservation that a commit or a prepare has to give way to.
   std::optional<Obstacle> FindObstacle(uint64_t priority, const Contender& contender) const;
+  // The prepared transactions for which a request has been waiting for a whole tick.
+  std::set<Timestamp> Overdue() const;
   bool Contains(uint64_t priority) const { return held_.contains(priority); }
   bool empty() const { return held_.empty(); }
   uint64_t ticks() const { return ticks_; }

@@ -47,6 +47,11 @@ void Watches::DemandDecision(Timestamp start_ts) {
   Ask(start_ts, watch, v1::ABORT);
 }
 
+void Watches::AskHome(Timestamp start_ts) {
+  Watch* watch = WatchOn(start_ts);
+  if (watch != nullptr && !watch->asking && !watch->resolving) Ask(start_ts, watch, v1::QUESTION);
+}
+
 std::vector<Timestamp> Watches::InPieces() const {
   std::vector<Timestamp> found;
   for (const auto& [start_ts, watch] : watches_) {

@@ -37,6 +37,8 @@ class Watches {
   void RemoveReader(Timestamp start_ts, uint64_t id) { watches_.at(start_ts).readers.erase(id); }
   // Asks the home shard to abort the transaction, unless a question or a Resolve is under way.
   void DemandDecision(Timestamp start_ts);
+  // Likewise, but a transaction that is pending at its home goes on.
+  void AskHome(Timestamp start_ts);
 
   std::vector<Timestamp> InPieces() const;
   // Releases the writers unless the home shard is being asked, and the readers if the
