@@ -384,7 +384,9 @@ Task<absl::Status> DistributedTransaction::DescribeHolder(std::string key, Eleme
     if (set.generation() != shard::GenerationOfKey(key)) continue;
     if (!node.has_value() || !ConstrainedValue(set, *node).has_value()) break;
     GRAPHDB_COVER("txn.unique_key_taken");
-    co_return ViolationOf(*schema_, set, claimant, *node);
+    graph::Node duplicate = *node;
+    duplicate.id = claimant;
+    co_return ViolationOf(*schema_, set, holder, duplicate);
   }
   co_return absl::DataLossError(
       "a unique key names a node that lacks its value; drop the constraint and create it again");
