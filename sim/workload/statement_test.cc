@@ -168,7 +168,10 @@ bool Accepts(int operations, int wrong_at, Wrong wrong, int unknown_every) {
     Statement statement;
     const PlannedOp op = client.Next(&statement);
     OpOutcome outcome = client.Answer(statement);
-    if (i == wrong_at) {
+    if (i == wrong_at && statement.explained) {
+      ++wrong_at;  // a plan may have any rows
+      ++operations;
+    } else if (i == wrong_at) {
       outcome.outcome = Outcome::kOk;
       if (wrong == Wrong::kRow) outcome.rows.add_rows()->add_values()->set_int_value(1);
       if (wrong == Wrong::kCounter) outcome.rows.mutable_counters()->set_labels_removed(77);

@@ -115,7 +115,8 @@ class ImportTest(NodeTest):
         self.cli(0, "exec", stdin="CREATE CONSTRAINT FOR (p:Person) REQUIRE p.id IS UNIQUE;"
                  "CREATE (:Person {id: 2500})")
         people = self.command[:4]
-        self.assertIn("people.csv: line 2502: uniqueness", self.cli(1, *people))
+        self.assertRegex(self.cli(1, *people),
+                         "people.csv: line 2502: Node.* already exists with label.*; uniqueness")
         self.cli(0, "exec", "MATCH (p:Person {id: 2500}) DELETE p")
         self.assertIn("resumed after 2000 rows", self.cli(0, *people))
         self.assertEqual(self.counts(), [PEOPLE, 0])
