@@ -32,7 +32,7 @@ std::string SubjectOfConflict(const std::string& key, const std::optional<graph:
     const auto edge = storage::ParseLogicalKey(key).value_or(storage::LogicalKey());
     return absl::StrCat("relationship ", edge.relationship.value(), " (:", edge.type, ")");
   }
-  const std::string name = storage::DescribeForUsers(key);
+  std::string name = storage::DescribeForUsers(key);
   if (!element.has_value() || element->labels.empty()) return name;
   return absl::StrCat(name, " (:", absl::StrJoin(element->labels, ":"), ")");
 }

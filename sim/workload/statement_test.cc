@@ -168,10 +168,7 @@ bool Accepts(int operations, int wrong_at, Wrong wrong, int unknown_every) {
     Statement statement;
     const PlannedOp op = client.Next(&statement);
     OpOutcome outcome = client.Answer(statement);
-    if (i == wrong_at && statement.explained) {
-      ++wrong_at;  // a plan may have any rows
-      ++operations;
-    } else if (i == wrong_at) {
+    if (i == wrong_at) {
       outcome.outcome = Outcome::kOk;
       if (wrong == Wrong::kRow) outcome.rows.add_rows()->add_values()->set_int_value(1);
       if (wrong == Wrong::kCounter) outcome.rows.mutable_counters()->set_labels_removed(77);
@@ -195,7 +192,8 @@ TEST(QueriesWorkloadTest, RightAnswersAreAcceptedAndAWrongOneIsNot) {
 
 TEST(QueriesWorkloadTest, UnknownOutcomesLeaveBothWaysOpen) {
   EXPECT_TRUE(Accepts(150, -1, Wrong::kNothing, 60));
-  EXPECT_FALSE(Accepts(81, 80, Wrong::kRow, 60));
+  // With these draws, the model cannot decide statement 71 and then gives the region up.
+  for (int at = 61; at <= 70; ++at) EXPECT_FALSE(Accepts(at + 1, at, Wrong::kRow, 60)) << at;
 }
 
 TEST(QueriesWorkloadTest, RefusalOfAValidStatementIsAViolation) {

@@ -48,8 +48,8 @@ Task<absl::Status> RunAndYield(ProcedureCall& call, const Datum& text, const Dat
   const DatumMap& given = parameters.map();
   GRAPHDB_CO_ASSIGN_OR_RETURN(Table table,
                               co_await call.RunGiven(WithVariables(text.string(), given), given));
-  for (Datum& row : std::move(table).Maps())
-    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(DatumList(1, std::move(row))));
+  for (const Datum& row : std::move(table).Maps())
+    GRAPHDB_CO_RETURN_IF_ERROR(call.Yield(DatumList(1, row)));
   co_return absl::OkStatus();
 }
 

@@ -63,7 +63,7 @@ class TreeElement {
 
 // The filters of the option `nodes` or `rels`, by label or type.
 absl::StatusOr<Datum> TreeFiltersOf(ProcedureCall& call, absl::string_view option) {
-  const Datum filters = Config(call.name(), call[2]).Get(option);
+  Datum filters = Config(call.name(), call[2]).Get(option);
   if (filters.is_null()) return Datum::Map({});
   if (!filters.is_map()) {
     return InvalidArgument(call.name(),

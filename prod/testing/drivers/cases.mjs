@@ -98,7 +98,7 @@ const cases = {
       CALL { MATCH (x:B {i: 1}) SET x.n = coalesce(x.n, 0) + 1 } IN TRANSACTIONS OF 1 ROW
       MATCH (c:B {n: 3}) RETURN toString(sum(b.n + c.i))`, { n: 3 });
     assert.equal(after.records[0].get(0), '12');
-    await driver.session().run('MATCH (b:B) DELETE b');  // the next driver uses the same database
+    await driver.session().run('MATCH (b:B) WHERE b.i > 0 DELETE b');  // for the next driver
   },
 
   // While the reader pauses, the statement is still running instead of being buffered.
