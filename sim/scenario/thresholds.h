@@ -30,6 +30,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"cached-records", 1, 8},
     {"cached-series", 2, 16},
     {"bound-scan-keys", 1, 2},
+    {"transient-keys", 1, 8},
     {"snapshot-sync-bytes", 1024, 8192},
     {"snapshot-verify-bytes", 256, 4096},
     {"snapshot-read-bytes", 64, 1024},

@@ -4,7 +4,8 @@
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at
 // their end, and the cache remembers from which number on the series has no record.
-// RelationshipBounds does the same for the ids of new relationships.
+// RelationshipBounds does the same for the ids of new relationships, and TransientKeys shortens
+// the scans of intents.
 //
 // Invariants:
 //   1. Get and Iterate return what the engine would. Every write of the node passes through here.
@@ -20,6 +21,7 @@
 
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/relationship_bounds.h"
+#include "core/cluster/replica/transient_keys.h"
 #include "core/env/kv_engine.h"
 
 namespace graphdb::cluster {
@@ -67,6 +69,7 @@ class RecordCache final : public env::KvEngine {
   // By key without its number. Unset until a search has found the end of the series.
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
   mutable RelationshipBounds relationships_;
+  mutable TransientKeys transient_;
 };
 
 }  // namespace graphdb::cluster
