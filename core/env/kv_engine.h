@@ -40,6 +40,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/env/sorter.h"
 
 namespace graphdb::env {
 
@@ -132,6 +133,8 @@ class KvEngine : public KvReader {
   virtual void Ingest(ShardId shard, LogIndex index, std::unique_ptr<SortedLoad> load, Done done) {
     done(absl::UnimplementedError("this engine has no loads"));
   }
+  // Its scratch space is on the engine's disk. Null if the engine has no loads.
+  virtual std::unique_ptr<Sorter> NewSorter(size_t memory_bytes) { return nullptr; }
   // Reads stored files in the background, past any cache, and compares them with their checksums.
   // `done` gets kDataLoss with the name of the first damaged file; other errors are no evidence of
   // damage. A verification without a limit on its rate never waits for one with a limit.

@@ -59,6 +59,8 @@ struct EntryRef {
   }
 };
 
+constexpr auto kIsLater = [](const auto* a, const auto* b) { return b->current() < a->current(); };
+
 // Restores a heap whose first element has changed. Unlike std::pop_heap with std::push_heap, it
 // stops at once if that element is still the first, as it is while one run supplies many keys.
 template <typename T, typename Less>
@@ -252,37 +254,52 @@ std::vector<std::string> ExternalSorter::SplitKeys(size_t parts) const {
 
 absl::Status ExternalSorter::Merge(absl::string_view lower, const std::optional<std::string>& upper,
                                    Visit visit) const {
-  std::vector<RunReader> readers;
-  readers.reserve(runs_.size());
-  std::vector<RunReader*> heap;
-  for (const Run& run : runs_) {
+  Cursor cursor(*this);
+  GRAPHDB_RETURN_IF_ERROR(cursor.Begin(lower));
+  while (cursor.Valid() && (!upper.has_value() || cursor.key() < *upper)) {
+    GRAPHDB_RETURN_IF_ERROR(visit(cursor.key(), cursor.value()));
+    GRAPHDB_RETURN_IF_ERROR(cursor.Next());
+  }
+  return absl::OkStatus();
+}
+
+ExternalSorter::Cursor::Cursor(const ExternalSorter& sorter) : sorter_(sorter) {}
+
+ExternalSorter::Cursor::~Cursor() = default;
+
+absl::Status ExternalSorter::Cursor::Begin(absl::string_view lower) {
+  readers_.reserve(sorter_.runs_.size());
+  for (const Run& run : sorter_.runs_) {
     auto from = std::partition_point(run.index.begin(), run.index.end(),
                                      [lower](const IndexEntry& e) { return e.key < lower; });
     if (from != run.index.begin()) --from;
-    RunReader& reader = readers.emplace_back(*this, from->offset, run.end);
+    RunReader& reader = readers_.emplace_back(sorter_, from->offset, run.end);
     bool more = reader.Next();
     while (more && KeyOf(reader.current().entry) < lower) more = reader.Next();
     GRAPHDB_RETURN_IF_ERROR(reader.status());
-    if (more) heap.push_back(&reader);
+    if (more) heap_.push_back(&reader);
   }
-  const auto later = [](RunReader* a, RunReader* b) { return b->current() < a->current(); };
-  std::make_heap(heap.begin(), heap.end(), later);
-  std::optional<std::string> last_key;
-  while (!heap.empty()) {
-    RunReader& reader = *heap.front();
-    const absl::string_view key = KeyOf(reader.current().entry);
-    if (upper.has_value() && key >= *upper) break;
-    if (!last_key.has_value() || key != *last_key) {
-      GRAPHDB_RETURN_IF_ERROR(visit(key, ValueOf(reader.current().entry)));
-      if (!last_key.has_value()) last_key.emplace();
-      last_key->assign(key.data(), key.size());
+  std::make_heap(heap_.begin(), heap_.end(), kIsLater);
+  return absl::OkStatus();
+}
+
+absl::string_view ExternalSorter::Cursor::key() const {
+  return KeyOf(heap_.front()->current().entry);
+}
+
+absl::string_view ExternalSorter::Cursor::value() const {
+  return ValueOf(heap_.front()->current().entry);
+}
+
+absl::Status ExternalSorter::Cursor::Next() {
+  last_key_.assign(key().data(), key().size());
+  while (Valid() && key() == last_key_) {
+    if (!heap_.front()->Next()) {
+      GRAPHDB_RETURN_IF_ERROR(heap_.front()->status());
+      heap_.front() = heap_.back();
+      heap_.pop_back();
     }
-    if (!reader.Next()) {
-      GRAPHDB_RETURN_IF_ERROR(reader.status());
-      heap.front() = heap.back();
-      heap.pop_back();
-    }
-    SiftDown(heap, later);
+    SiftDown(heap_, kIsLater);
   }
   return absl::OkStatus();
 }

@@ -32,6 +32,8 @@
 namespace graphdb::prod {
 
 class ExternalSorter {
+  class RunReader;
+
  public:
   struct Limits {
     // Runs start small, so that the second thread has work early, and grow with the input, so
@@ -42,6 +44,28 @@ class ExternalSorter {
     size_t read_buffer_bytes = size_t{32} << 10;
   };
   using Visit = absl::FunctionRef<absl::Status(absl::string_view key, absl::string_view value)>;
+
+  // Shows each key of a finished sorter once, in order, with its greatest value.
+  class Cursor {
+   public:
+    explicit Cursor(const ExternalSorter& sorter);
+    ~Cursor();
+    Cursor(const Cursor&) = delete;
+    Cursor& operator=(const Cursor&) = delete;
+
+    // Moves to the first key at or after `lower`. It is called once, before the other methods.
+    absl::Status Begin(absl::string_view lower);
+    bool Valid() const { return !heap_.empty(); }
+    absl::string_view key() const;
+    absl::string_view value() const;
+    absl::Status Next();
+
+   private:
+    const ExternalSorter& sorter_;
+    std::vector<RunReader> readers_;
+    std::vector<RunReader*> heap_;
+    std::string last_key_;
+  };
 
   static absl::StatusOr<std::unique_ptr<ExternalSorter>> Create(const std::string& file,
                                                                 const Limits& limits);
@@ -63,7 +87,6 @@ class ExternalSorter {
 
  private:
   struct Buffer;
-  class RunReader;
   struct IndexEntry {
     std::string key;
     uint64_t offset = 0;

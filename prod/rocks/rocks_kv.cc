@@ -25,6 +25,7 @@
 #include "prod/env/job_thread.h"
 #include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
+#include "prod/rocks/file_sorter.h"
 #include "prod/rocks/file_verifier.h"
 #include "prod/rocks/idle_compaction.h"
 #include "prod/rocks/info_log.h"
@@ -464,6 +465,11 @@ std::unique_ptr<env::SortedLoad> RocksKv::NewLoad() {
   return std::make_unique<TableLoad>(
       impl_->table_options,
       absl::StrCat(impl_->db->GetName(), "/", kLoadPrefix, ++impl_->loads, "-"));
+}
+
+std::unique_ptr<env::Sorter> RocksKv::NewSorter(size_t memory_bytes) {
+  return NewFileSorter(absl::StrCat(impl_->db->GetName(), "/", kLoadPrefix, ++impl_->loads),
+                       memory_bytes);
 }
 
 // Ingested files are durable at once. The listener hears of the index with the batch that follows.

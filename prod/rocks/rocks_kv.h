@@ -69,6 +69,7 @@ class RocksKv : public env::KvEngine {
   std::unique_ptr<env::SortedLoad> NewLoad() override;
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;
+  std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override;
   void Verify(env::KvVerification what, Done done) override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,

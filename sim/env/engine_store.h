@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/env/kv_engine.h"
+#include "core/env/memory_sorter.h"
 #include "core/env/random.h"
 #include "core/env/time.h"
 #include "sim/env/sim_scheduler.h"
@@ -83,6 +84,9 @@ class SimEngine : public env::KvEngine {
               Done done) override {
     GRAPHDB_COVER("sim_kv.ingested");
     done(Write(shard, index, static_cast<BatchLoad&>(*load).Take()));
+  }
+  std::unique_ptr<env::Sorter> NewSorter(size_t) override {
+    return std::make_unique<env::MemorySorter>();
   }
 
  protected:

@@ -321,6 +321,12 @@ void SimKv::RequestFlush(Done done) {
                       });
 }
 
+std::unique_ptr<env::Sorter> SimKv::NewSorter(size_t) {
+  return std::make_unique<env::MemorySorter>([&faults = faults_] {
+    return faults.full ? absl::ResourceExhaustedError("sorter: no space left") : absl::OkStatus();
+  });
+}
+
 // All keys count as one file, so the ranges select it.
 void SimKv::Verify(env::KvVerification what, Done done) {
   const Duration time = what.bytes_per_second == 0 ? kVerifyTime : kThrottledVerifyTime;

@@ -79,6 +79,7 @@ class SimKv final : public SimEngine {
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
+  std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override;
   void Verify(env::KvVerification what, Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
   void SetWatching(bool watching) const override { reads_->SetWatching(watching); }

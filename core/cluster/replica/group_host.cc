@@ -85,7 +85,7 @@ absl::Status GroupHost::StartEmpty(const v1::DroppedReplica& dropped) {
 
 bool GroupHost::MayBeDeleted() const {
   return running() && !led_ && !pumping_ && applied_.index > LogIndex(0) && stage_ == nullptr &&
-         !staged_.has_value() && install_ == nullptr && !install_pending_;
+         !staged_.has_value() && install_ == nullptr && !install_pending_ && !loading_;
 }
 
 void GroupHost::Reset() {
@@ -241,6 +241,7 @@ absl::Status GroupHost::TransferLeader(ReplicaId target) {
 
 absl::Status GroupHost::ForceAlone(Term term, std::string command) {
   if (!running() || pumping_) return absl::FailedPreconditionError("the replica is not running");
+  if (loading_) return absl::UnavailableError("the replica is loading table files; try again");
   raft_->Tick(env_.clock.Monotonic());
   const absl::Status status = raft_->ForceAlone(term, options_.self, std::move(command));
   leader_commit_ = LogIndex(0);
@@ -272,7 +273,7 @@ void GroupHost::Pump() {
     NoticeRole();
     if (ready.NeedsWrite()) Write(&ready);
     SendMessages(std::move(ready.messages));
-    ApplyEntries(ready.committed);
+    ApplyEntries(std::move(ready.committed));
     for (const raft::ReadState& read : ready.reads) reads_.push_back(read);
     ReleaseReads();
     for (const raft::ReadId id : ready.reads_failed) machine_->ReadFailed(id);
@@ -288,7 +289,7 @@ void GroupHost::Pump() {
 // The meta group writes little and issues the timestamps of the whole cluster, so it never pauses.
 void GroupHost::FollowEngineStall() {
   const bool stalled = group_ != kMetaGroup && env_.kv.Stalled();
-  raft_->PauseApplying((stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply")) ||
+  raft_->PauseApplying(loading_ || (stalled && !GRAPHDB_MUTANT("cluster.stall-pauses-apply")) ||
                        YieldsToOtherEvents() || GathersEntries());
   if (!stalled || std::exchange(polling_stall_, true)) return;
   GRAPHDB_COVER("cluster.apply_paused");
@@ -434,54 +435,6 @@ void GroupHost::SendMessages(std::vector<raft::Message> messages) {
     std::string bytes;
     raft::EncodeMessage(message, &bytes);
     link_.QueueRaft(to, std::move(bytes), IsElection(message.type));
-  }
-}
-
-void GroupHost::ApplyEntries(const std::vector<raft::Entry>& entries) {
-  for (const raft::Entry& entry : entries) {
-    env::KvBatch batch;
-    absl::Status status;
-    switch (entry.kind) {
-      case raft::EntryKind::kNormal:
-        status = machine_->Apply(entry, &batch);
-        break;
-      case raft::EntryKind::kNoop:
-        machine_->Advance(entry, &batch);
-        break;
-      case raft::EntryKind::kConfig: {
-        machine_->Advance(entry, &batch);
-        absl::StatusOr<raft::Config> config = raft::DecodeConfig(entry.data);
-        status = config.status();
-        if (config.ok()) {
-          applied_.config = *std::move(config);
-          applied_.config.epoch = entry.index;
-        }
-        break;
-      }
-    }
-    if (!status.ok()) {
-      Halt(status);
-      return;
-    }
-    applied_.index = entry.index;
-    applied_.term = entry.term;
-    applied_ops_ += batch.ops().size();
-    if (GRAPHDB_MUTANT("rule-L5.applied-with-data")) {
-      env::KvBatch applied_only;
-      PutApplied(&applied_only, group_, applied_);
-      status = env_.kv.Write(group_, entry.index, std::move(applied_only));
-    } else {
-      PutApplied(&batch, group_, applied_);
-    }
-    if (status.ok()) status = env_.kv.Write(group_, entry.index, std::move(batch));
-    if (!status.ok() && !GRAPHDB_MUTANT("cluster.engine-error-ignored")) {
-      Halt(status);
-      return;
-    }
-    raft_->ApplyDone(entry.index);
-    machine_->Applied(entry);
-    NoticeRole();
-    if (halted_) return;
   }
 }
 

@@ -16,6 +16,8 @@
 //   4. A replica that follows a deleted one on this node has that one's term and
 //      vote. It takes no snapshot from before the deletion, and votes for no
 //      candidate whose log ends before it (rule P3).
+//   5. While the load of an entry is prepared and ingested, no other entry is applied and no
+//      snapshot is installed (rule L7). Raft itself goes on.
 //
 // Deterministic thread only.
 #pragma once
@@ -27,12 +29,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "core/base/fifo.h"
 #include "core/base/flat_map.h"
 #include "core/base/ids.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/cluster/replica/snapshot_install.h"
 #include "core/cluster/replica/snapshot_sender.h"
 #include "core/cluster/replica/snapshot_stage.h"
@@ -137,7 +141,13 @@ class GroupHost {
   void Write(raft::Ready* ready);
   void Append(raft::LogBatch batch, raft::AppendDone done);
   void SendMessages(std::vector<raft::Message> messages);
-  void ApplyEntries(const std::vector<raft::Entry>& entries);
+  void ApplyEntries(std::vector<raft::Entry> entries);
+  absl::Status FillBatch(const raft::Entry& entry, env::KvBatch* batch);
+  void WriteApplied(const raft::Entry& entry, env::KvBatch batch);
+  void BeginLoad(raft::Entry entry);
+  Task<absl::Status> LoadAndApply(raft::Entry entry);
+  // Calls `apply` as if from inside Pump, and then pumps.
+  void PumpAfter(absl::FunctionRef<void()> apply);
   void ReleaseReads();
   // Pauses applying while the engine is stalled, and polls until it has recovered.
   void FollowEngineStall();
@@ -184,6 +194,9 @@ class GroupHost {
   Burst burst_ = Burst::kNone;
   size_t applied_ops_ = 0;  // of the engine's batches, in this call of Pump
   bool yielding_ = false;
+  EntryLoad load_{env_, group_};
+  bool loading_ = false;
+  std::vector<raft::Entry> behind_load_;  // that Raft has handed out already
 
   bool led_ = false;
   bool announced_ = false;  // to the machine

@@ -150,6 +150,11 @@ void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
 
 void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged) {
   if (halted_ || stage_ == nullptr || stage_->id() != transfer) return;  // superseded
+  if (loading_) {
+    env_.scheduler.After(options_.heartbeat, "snapshot.after_load",
+                         [this, from, transfer, staged] { OnStaged(from, transfer, staged); });
+    return;
+  }
   if (!staged.ok()) {
     env_.log.Log(
         env::LogLevel::kWarning, "cluster",

@@ -54,6 +54,9 @@ class KvGuard final : public env::KvEngine {
               Done done) override {
     engine_.Ingest(shard, index, std::move(load), std::move(done));
   }
+  std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
+    return engine_.NewSorter(memory_bytes);
+  }
   void Verify(env::KvVerification what, Done done) override {
     engine_.Verify(std::move(what), std::move(done));
   }

@@ -53,6 +53,9 @@ class RecordCache final : public env::KvEngine {
                      done(std::move(status));
                    });
   }
+  std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
+    return engine_.NewSorter(memory_bytes);
+  }
   void Verify(env::KvVerification what, Done done) override {
     engine_.Verify(std::move(what), std::move(done));
   }

@@ -41,6 +41,10 @@ class ShardHost final : public StateMachine {
   absl::Status Apply(const raft::Entry& entry, env::KvBatch* batch) override;
   void Advance(const raft::Entry& entry, env::KvBatch* batch) override;
   void Applied(const raft::Entry& entry) override;
+  bool NeedsLoad(const raft::Entry& entry) override;
+  Task<absl::StatusOr<PreparedLoad>> PrepareLoad(const raft::Entry& entry) override;
+  absl::Status ApplyLoaded(const raft::Entry& entry, const std::string& note,
+                           env::KvBatch* batch) override;
   void BecameLeader(Term term) override;
   void LostLeadership(Term term) override;
   void ReadReady(raft::ReadId id, LogIndex index) override;

@@ -5,16 +5,27 @@
 // Deterministic thread only.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
+#include "core/env/task.h"
 #include "core/raft/types.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::cluster {
+
+struct PreparedLoad {
+  // With its last run ended; null if there is nothing to add. It holds no key that the entry's
+  // batch writes, and no record of RecordCache.
+  std::unique_ptr<env::SortedLoad> entries;
+  // What the entry's batch must know of the preparation. It is the same on all replicas.
+  std::string note;
+};
 
 class StateMachine {
  public:
@@ -29,6 +40,20 @@ class StateMachine {
   virtual void Advance(const raft::Entry& entry, env::KvBatch* batch) = 0;
   // The batch of this entry (of any kind) is written: answer who waits for it.
   virtual void Applied(const raft::Entry& entry) = 0;
+
+  // Whether this kNormal entry, which is the next, adds keys as a sorted load (entry_load.h). The
+  // answer is the same on all replicas. If so, the group applies nothing else until the host has
+  // called PrepareLoad, ingested the load, and called ApplyLoaded in place of Apply.
+  virtual bool NeedsLoad(const raft::Entry& entry) { return false; }
+  // The engine may already hold the load. After kResourceExhausted the host calls it again; any
+  // other error stops the node. `entry` outlives the task.
+  virtual Task<absl::StatusOr<PreparedLoad>> PrepareLoad(const raft::Entry& entry) {
+    co_return PreparedLoad();
+  }
+  virtual absl::Status ApplyLoaded(const raft::Entry& entry, const std::string& note,
+                                   env::KvBatch* batch) {
+    return Apply(entry, batch);
+  }
 
   virtual void BecameLeader(Term term) = 0;
   // The leader is about to hand over. Its successor will have what it proposes now.

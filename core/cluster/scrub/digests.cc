@@ -8,6 +8,7 @@
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/env/workers.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/keys.h"
@@ -124,6 +125,11 @@ bool Digests::Start(ShardId group, uint64_t round, uint32_t interruptions) {
   const std::optional<AppliedRecord> applied = read.value_or(std::nullopt);
   if (!applied.has_value() ||
       (applied->index != job->index && !GRAPHDB_MUTANT("rule-D1.same-index"))) {
+    job->result.set_state(v1::ReplicaDigest::FAILED);
+    return false;
+  }
+  const auto loading = reader->Get(LoadingRecordKey(group));
+  if (!loading.ok() || loading->has_value()) {  // it may hold a part of the next entry (rule L7)
     job->result.set_state(v1::ReplicaDigest::FAILED);
     return false;
   }

@@ -1,0 +1,88 @@
+// The applying side of GroupHost: committed entries, and the pause for one that has a load.
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/cluster/replica/group_host.h"
+#include "core/raft/codec.h"
+
+namespace graphdb::cluster {
+
+void GroupHost::ApplyEntries(std::vector<raft::Entry> entries) {
+  for (raft::Entry& entry : entries) {
+    if (loading_) {
+      behind_load_.push_back(std::move(entry));
+    } else if (entry.kind == raft::EntryKind::kNormal && machine_->NeedsLoad(entry)) {
+      BeginLoad(std::move(entry));
+    } else {
+      env::KvBatch batch;
+      const absl::Status status = FillBatch(entry, &batch);
+      if (!status.ok()) return Halt(status);
+      WriteApplied(entry, std::move(batch));
+      if (halted_) return;
+    }
+  }
+}
+
+absl::Status GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch) {
+  if (entry.kind == raft::EntryKind::kNormal) return machine_->Apply(entry, batch);
+  machine_->Advance(entry, batch);
+  if (entry.kind == raft::EntryKind::kConfig) {
+    GRAPHDB_ASSIGN_OR_RETURN(applied_.config, raft::DecodeConfig(entry.data));
+    applied_.config.epoch = entry.index;
+  }
+  return absl::OkStatus();
+}
+
+void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
+  applied_.index = entry.index;
+  applied_.term = entry.term;
+  applied_ops_ += batch.ops().size();
+  absl::Status status;
+  if (GRAPHDB_MUTANT("rule-L5.applied-with-data")) {
+    env::KvBatch applied_only;
+    PutApplied(&applied_only, group_, applied_);
+    status = env_.kv.Write(group_, entry.index, std::move(applied_only));
+  } else {
+    PutApplied(&batch, group_, applied_);
+  }
+  if (status.ok()) status = env_.kv.Write(group_, entry.index, std::move(batch));
+  if (!status.ok() && !GRAPHDB_MUTANT("cluster.engine-error-ignored")) return Halt(status);
+  raft_->ApplyDone(entry.index);
+  machine_->Applied(entry);
+  NoticeRole();
+}
+
+// The load starts in an event of its own, because it may end without waiting for anything.
+void GroupHost::BeginLoad(raft::Entry entry) {
+  loading_ = true;
+  env_.scheduler.Post("group.load", [this, entry = std::move(entry)]() mutable {
+    Spawn(LoadAndApply(std::move(entry)), [this](const absl::Status& status) {
+      if (halted_) return;
+      if (!status.ok()) return Halt(status);
+      loading_ = false;
+      PumpAfter([this] { ApplyEntries(std::exchange(behind_load_, {})); });
+    });
+  });
+}
+
+Task<absl::Status> GroupHost::LoadAndApply(raft::Entry entry) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string note, co_await load_.Run(*machine_, entry));
+  if (halted_) co_return absl::OkStatus();
+  env::KvBatch batch;
+  GRAPHDB_CO_RETURN_IF_ERROR(machine_->ApplyLoaded(entry, note, &batch));
+  batch.Delete(LoadingRecordKey(group_));
+  PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
+  co_return co_await load_.Flush();
+}
+
+void GroupHost::PumpAfter(absl::FunctionRef<void()> apply) {
+  raft_->Tick(env_.clock.Monotonic());
+  pumping_ = true;
+  apply();
+  if (!halted_) ReleaseReads();
+  pumping_ = false;
+  Pump();
+}
+
+}  // namespace graphdb::cluster
