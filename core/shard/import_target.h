@@ -24,6 +24,12 @@ inline bool BlocksWrites(const v1::ShardImport& import) {
   return import.step() != v1::IMPORT_NONE && import.step() != v1::IMPORT_END;
 }
 
+// The counts of such a shard may include versions that a read must not see, and its journal does
+// not list them.
+inline bool ReceivesCopies(const v1::ShardStateRecord& state) {
+  return state.import().copying() || state.live().role().mode() == v1::LIVE_FOLLOWER;
+}
+
 // The ranges of all versions in these slots, in key order.
 std::vector<storage::KeyRange> VersionRanges(const storage::SlotSet& slots);
 

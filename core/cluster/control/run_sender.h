@@ -1,4 +1,4 @@
-// RunSender: stores sorted versions in the shards as table files (rule L7, ADR 0100).
+// RunSender: stores sorted versions in the shards as table files (rule L8, ADR 0100).
 //
 //   RunSender runs(context, owner);
 //   for (std::string& page : pages) {
@@ -52,14 +52,16 @@ class RunSender {
 
  private:
   struct Run {
-    v1::IngestRun entry;
+    uint32_t pieces = 0;
+    uint32_t crc32c = 0;
     uint64_t bytes = 0;  // before compression
   };
 
-  Task<absl::Status> AwaitPieces(size_t left);
+  Task<absl::Status> AwaitEntries(size_t left);
 
   const Context& context_;
   const v1::RunOwner owner_;
+  uint64_t run_id_ = 0;  // of all `runs_`
   std::map<ShardId, Run> runs_;
   std::deque<Completion<absl::Status>> in_flight_;
 };

@@ -17,6 +17,14 @@ constexpr uint64_t kThrottledStepsPerSecond = 100;
 constexpr Threshold kPageKeysMin{"backfill-page-keys", 1'000};
 constexpr Duration kStoreTimeMax = Duration::Milliseconds(150);
 constexpr int kVerificationFailuresMax = 3;
+// A primary that takes longer for a page is busy with its clients.
+constexpr Duration kFetchTimeMax = Duration::Milliseconds(50);
+// In keys per second. A slower copy would make tiny table files.
+constexpr Threshold kRunThrottleMin{"backfill-run-throttle", 20'000};
+// A run ends after this many checkpoint periods, which bounds the work that a crash loses.
+constexpr int kRunPeriods = 3;
+// Log entries can also store versions that a run may not hold.
+constexpr int kRefusedRunsMax = 3;
 
 uint32_t PageKeys(uint64_t wanted, const LiveOptions& options, uint64_t throttle) {
   const uint32_t most = KeysPerStep(options.page_keys, throttle, kThrottledStepsPerSecond);
@@ -47,6 +55,7 @@ void Backfill::SetThrottle(uint64_t throttle, bool paused) {
 void Backfill::Restart() {
   next_.reset();
   sent_.clear();
+  run_.reset();
 }
 
 PendingReply Backfill::Fetch(const std::string& after) const {
@@ -55,46 +64,83 @@ PendingReply Backfill::Fetch(const std::string& after) const {
                    after == tally_after_ ? tally_ : v1::CopyTally::default_instance());
 }
 
+void Backfill::FetchAfter(const v1::SideReply& page, bool was_quick) {
+  if (page.done()) return;
+  const uint64_t wanted = was_quick ? page.keys() * 2 : page.keys() / 2;
+  next_ = FetchPage(ends_, progress_.copy_at(), page.after(),
+                    PageKeys(wanted, context_.options.live, throttle_), page.tally());
+}
+
+void Backfill::NoteStored(const v1::SideReply& last_page, uint64_t keys) {
+  progress_.set_keys_copied(progress_.keys_copied() + keys);
+  if (last_page.done()) {
+    progress_.set_copy_done(true);
+    progress_.set_through(progress_.copy_at());
+  } else {
+    progress_.set_copy_after(last_page.after());
+    tally_after_ = last_page.after();
+    tally_ = last_page.tally();
+  }
+}
+
 Task<absl::Status> Backfill::AwaitOldest() {
   SentPage oldest = std::move(sent_.front());
   sent_.pop_front();
   GRAPHDB_CO_RETURN_IF_ERROR((co_await oldest.stored).status());
-  progress_.set_keys_copied(progress_.keys_copied() + oldest.page.keys());
-  if (oldest.page.done()) {
-    progress_.set_copy_done(true);
-    progress_.set_through(progress_.copy_at());
-  } else {
-    progress_.set_copy_after(oldest.page.after());
-    tally_after_ = oldest.page.after();
-    tally_ = oldest.page.tally();
-  }
+  NoteStored(oldest.page, oldest.page.keys());
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> Backfill::WritePage(v1::SideReply page) {
+  const Instant sent_at = Now();
+  const PendingReply stored = Begin(Store(ends_, TakeCopies(&page)));
+  sent_.push_back({page, stored});
+  const LiveOptions& options = context_.options.live;
+  const bool overlaps = !page.done() && throttle_ == 0 && page.keys() >= options.page_keys;
+  while (!sent_.empty() && (!overlaps || sent_.size() >= options.pages_in_flight)) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOldest());
+  }
+  FetchAfter(page, Now() - sent_at <= kStoreTimeMax);
+  co_return absl::OkStatus();
+}
+
+// Staging costs the follower little, so the size of the pages follows the load of the primary.
+Task<absl::Status> Backfill::StagePage(v1::SideReply page, Instant asked) {
+  FetchAfter(page, Now() - asked <= kFetchTimeMax);
+  if (!run_.has_value()) {
+    v1::RunOwner owner;
+    owner.set_stream(ends_.stream);
+    run_.emplace(OpenRun{control::RunSender(context_, std::move(owner)), Now()});
+  }
+  run_->keys += page.keys();
+  absl::Status status = co_await run_->sender.Add(std::move(*page.mutable_versions()));
+  const bool is_old = Now() - run_->begun >= context_.options.live.checkpoint_period * kRunPeriods;
+  if (status.ok() && !page.done() && !is_old && !run_->sender.full()) co_return status;
+  if (status.ok()) status = co_await run_->sender.Ingest();
+  if (status.ok()) NoteStored(page, run_->keys);
+  if (absl::IsAborted(status)) ++refused_runs_;
+  run_.reset();
+  co_return status;
+}
+
+bool Backfill::UsesRuns() const {
+  return ends_.follower == Side::kCluster && control::TakesRuns(context_) &&
+         (throttle_ == 0 || throttle_ >= kRunThrottleMin()) && refused_runs_ < kRefusedRunsMax;
 }
 
 Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
   const Instant begun = Now();
   pace_.Sample(begun, progress_.keys_copied());
+  const bool uses_runs = UsesRuns();
+  if (uses_runs ? !sent_.empty() : run_.has_value()) Restart();
   PendingReply fetched =
       next_.has_value() ? *std::exchange(next_, std::nullopt) : Fetch(progress_.copy_after());
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply page, co_await fetched);
-  const bool last = page.done();
   const uint64_t keys = page.keys();
-  const std::string after = page.after();
-  const v1::CopyTally tally = page.tally();
-  if (last && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
-  const Instant sent_at = Now();
-  const PendingReply stored = Begin(Store(ends_, TakeCopies(&page)));
-  sent_.push_back({std::move(page), stored});
-  const LiveOptions& options = context_.options.live;
-  const bool overlaps = !last && throttle_ == 0 && keys >= options.page_keys;
-  while (!sent_.empty() && (!overlaps || sent_.size() >= options.pages_in_flight)) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitOldest());
-  }
-  const uint64_t wanted = Now() - sent_at <= kStoreTimeMax ? keys * 2 : keys / 2;
-  if (!last) {
-    next_ =
-        FetchPage(ends_, progress_.copy_at(), after, PageKeys(wanted, options, throttle_), tally);
-  }
+  if (page.done() && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
+  Task<absl::Status> copy =
+      uses_runs ? StagePage(std::move(page), begun) : WritePage(std::move(page));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await copy);
   co_return std::max(TimeFor(keys, throttle_) - (Now() - begun), Duration());
 }
 

@@ -62,7 +62,7 @@ Task<absl::StatusOr<std::string>> EntryLoad::Run(StateMachine& machine, raft::En
   (void)co_await AwaitEngine();
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::optional<std::string> earlier,
                               env_.kv.Get(LoadingRecordKey(group_)));
-  if (earlier.has_value() && !GRAPHDB_MUTANT("rule-L7.keeps-note")) {
+  if (earlier.has_value() && !GRAPHDB_MUTANT("rule-L8.keeps-note")) {
     GRAPHDB_COVER("cluster.load_repeated");
     load.note = *std::move(earlier);
   }
@@ -72,7 +72,7 @@ Task<absl::StatusOr<std::string>> EntryLoad::Run(StateMachine& machine, raft::En
   env::KvBatch batch;
   batch.Put(LoadingRecordKey(group_), load.note);
   GRAPHDB_CO_RETURN_IF_ERROR(env_.kv.Write(group_, applied, std::move(batch)));
-  if (!GRAPHDB_MUTANT("rule-L7.flush-first")) GRAPHDB_CO_RETURN_IF_ERROR(co_await Flush());
+  if (!GRAPHDB_MUTANT("rule-L8.flush-first")) GRAPHDB_CO_RETURN_IF_ERROR(co_await Flush());
   Completion<absl::Status> ingested;
   env_.kv.Ingest(group_, applied, std::move(load.entries),
                  [ingested](absl::Status status) mutable { ingested.Resolve(std::move(status)); });

@@ -1,5 +1,5 @@
 // EntryLoad: puts the sorted load of one log entry into the engine, before the entry is applied
-// (rule L7, ADR 0100).
+// (rule L8, ADR 0100).
 //
 // A load cannot share a batch with the applied record. The steps are therefore: prepare the load,
 // write the loading record, flush, ingest. The entry's own batch deletes that record. A replica

@@ -17,7 +17,7 @@
 //      vote. It takes no snapshot from before the deletion, and votes for no
 //      candidate whose log ends before it (rule P3).
 //   5. While the load of an entry is prepared and ingested, no other entry is applied and no
-//      snapshot is installed (rule L7). Raft itself goes on.
+//      snapshot is installed (rule L8). Raft itself goes on.
 //
 // Deterministic thread only.
 #pragma once

@@ -11,6 +11,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/hold_clock.h"
+#include "core/cluster/replica/run_loader.h"
 #include "core/cluster/replica/state_machine.h"
 #include "core/cluster/topology/router.h"
 #include "core/env/inbox.h"
@@ -66,6 +68,7 @@ class ShardHost final : public StateMachine {
   Task<bool> RunBuildSteps();
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);
+  Task<absl::StatusOr<PreparedLoad>> LoadRun(v1::IngestRun run);
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
   void Carry(txn::shard_effect::ReplyFromWorker&& effect);
@@ -88,6 +91,7 @@ class ShardHost final : public StateMachine {
   bool following_schema_ = false;
   bool building_ = false;
   shard::ApplyResult result_;  // of the entry that is being applied
+  std::unique_ptr<RunLoader> run_loader_;
 
   Inbox<txn::ShardEvent> inbox_;
   std::vector<txn::ShardEffect> effects_;  // of the step under way

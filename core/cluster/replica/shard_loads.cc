@@ -2,9 +2,15 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <memory>
 #include <optional>
+#include <utility>
 
+#include "core/base/status_macros.h"
 #include "core/cluster/replica/shard_host.h"
+#include "core/env/workers.h"
+#include "core/shard/records.h"
+#include "core/shard/run_target.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -28,20 +34,54 @@ std::optional<v1::ShardCommand> SmallControlOf(const raft::Entry& entry) {
   return std::nullopt;
 }
 
+absl::StatusOr<v1::ShardStateRecord> StateBeforeLoad(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(auto state, shard::GetRecord<v1::ShardStateRecord>(
+                                           reader, "shard state", shard::StateKey(shard)));
+  return std::move(state).value_or(v1::ShardStateRecord());
+}
+
 }  // namespace
 
 bool ShardHost::NeedsLoad(const raft::Entry& entry) {
   const std::optional<v1::ShardCommand> command = SmallControlOf(entry);
-  return command.has_value() && command->control().has_ingest_run();
+  if (!command.has_value() || !command->control().has_ingest_run()) return false;
+  const absl::StatusOr<v1::ShardStateRecord> state = StateBeforeLoad(env_.kv, group_.group());
+  if (!state.ok()) return true;  // PrepareLoad reports it
+  return command->epoch() == state->epoch() &&
+         shard::IsToBeIngested(*state, command->control().ingest_run());
 }
 
 Task<absl::StatusOr<PreparedLoad>> ShardHost::PrepareLoad(const raft::Entry& entry) {
-  co_return PreparedLoad();
+  const v1::ShardCommand command = SmallControlOf(entry).value_or(v1::ShardCommand());
+  co_return co_await LoadRun(command.control().ingest_run());
 }
 
 absl::Status ShardHost::ApplyLoaded(const raft::Entry& entry, const std::string& note,
                                     env::KvBatch* batch) {
-  return Apply(entry, batch);
+  v1::ShardCommand command = SmallControlOf(entry).value_or(v1::ShardCommand());
+  if (!command.control().has_ingest_run()) return Apply(entry, batch);
+  if (!command.mutable_control()->mutable_ingest_run()->mutable_summary()->ParseFromString(note)) {
+    return absl::DataLossError("storage.data_dir: the record of an unfinished load is malformed");
+  }
+  // The versions have not passed through a batch.
+  cache_.Clear();
+  nodes_.Clear();
+  return Apply({entry.term, entry.index, entry.kind, command.SerializeAsString()}, batch);
+}
+
+Task<absl::StatusOr<PreparedLoad>> ShardHost::LoadRun(v1::IngestRun run) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ShardStateRecord state, StateBeforeLoad(env_.kv, group_.group()));
+  run_loader_ =
+      std::make_unique<RunLoader>(env_.kv, group_.group(), std::move(state), std::move(run));
+  absl::Status status;
+  while (status.ok() && !run_loader_->done()) {
+    auto step = env::OnWorker(env_.workers, env::Workers::Lane::kBackground, "run.load",
+                              [loader = run_loader_.get()] { return loader->Step(); });
+    status = co_await step;
+  }
+  const std::unique_ptr<RunLoader> loader = std::move(run_loader_);
+  if (!status.ok()) co_return status;
+  co_return loader->Take();
 }
 
 }  // namespace graphdb::cluster

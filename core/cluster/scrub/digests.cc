@@ -129,7 +129,7 @@ bool Digests::Start(ShardId group, uint64_t round, uint32_t interruptions) {
     return false;
   }
   const auto loading = reader->Get(LoadingRecordKey(group));
-  if (!loading.ok() || loading->has_value()) {  // it may hold a part of the next entry (rule L7)
+  if (!loading.ok() || loading->has_value()) {  // it may hold a part of the next entry (rule L8)
     job->result.set_state(v1::ReplicaDigest::FAILED);
     return false;
   }

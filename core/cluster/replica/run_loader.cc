@@ -1,0 +1,217 @@
+#include "core/cluster/replica/run_loader.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/crc32c.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/base/threshold.h"
+#include "core/cluster/replica/piece_codec.h"
+#include "core/shard/import_target.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/version_reader.h"
+#include "core/shard/live_digest.h"
+#include "core/shard/run_target.h"
+#include "core/shard/validation.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr size_t kRunSortBytes = size_t{32} << 20;
+constexpr Threshold kRunStepEntries{"run-step-entries", 16'384};
+
+// Within the first pass, this code means that every replica refuses the run.
+absl::Status BadRun() { return absl::InvalidArgumentError("the run breaks a rule"); }
+
+// The bytes come from the sender, so a record that cannot be decoded is no damage of this replica.
+absl::Status BadRunIfUndecodable(absl::Status status) {
+  return absl::IsDataLoss(status) ? BadRun() : std::move(status);
+}
+
+// The key and value of a version in the engine.
+env::KvBatch::Op EngineEntryOf(const storage::VersionView& version) {
+  return {env::KvBatch::Kind::kPut, storage::VersionedKey(version.key, version.ts),
+          storage::VersionValue(version.value)};
+}
+
+}  // namespace
+
+RunLoader::RunLoader(env::KvEngine& engine, ShardId shard, v1::ShardStateRecord state,
+                     v1::IngestRun run)
+    : shard_(shard),
+      state_(std::move(state)),
+      run_(std::move(run)),
+      snapshot_(engine.Snapshot()),
+      entries_(engine.NewSorter(kRunSortBytes)),
+      load_(engine.NewLoad()),
+      indexes_edges_(shard::HasRelationshipIndex(state_.indexes())) {
+  std::vector<storage::SlotRange> spans;
+  for (const v1::SlotRange& span : state_.slots()) {
+    spans.push_back(
+        {Slot(static_cast<uint16_t>(span.first())), Slot(static_cast<uint16_t>(span.last()))});
+  }
+  slots_ = storage::SlotSet(std::move(spans));
+}
+
+absl::Status RunLoader::Step() {
+  if (phase_ == Phase::kEntries) return WriteEntries();
+  if (phase_ != Phase::kCheck) return WritePiece();
+  absl::Status checked = piece_ < run_.pieces() ? CheckPiece() : EndCheck();
+  stored_.reset();
+  if (!absl::IsInvalidArgument(checked)) return checked;
+  summary_.Clear();
+  phase_ = Phase::kDone;
+  return absl::OkStatus();
+}
+
+PreparedLoad RunLoader::Take() {
+  return {summary_.valid() ? std::move(load_) : nullptr, summary_.SerializeAsString()};
+}
+
+// The copy is complete through this timestamp, and may have dropped the tombstone that hid the
+// version.
+bool RunLoader::IsOutdated(const storage::VersionView& version) const {
+  return run_.owner().stream() == 0 && version.ts.value() <= state_.import().visible_through();
+}
+
+absl::Status RunLoader::CheckPiece() {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> piece,
+                           shard::ReadStagedPiece(*snapshot_, shard_, run_.run(), piece_++));
+  if (!piece.has_value()) return BadRun();
+  crc_ = Crc32c(*piece, crc_);
+  const std::optional<std::string> versions = DecompressPiece(*piece);
+  if (!versions.has_value()) return BadRun();
+  return storage::ForEachVersion(
+      *versions, [this](const storage::VersionView& version) { return CheckVersion(version); });
+}
+
+absl::Status RunLoader::CheckVersion(const storage::VersionView& version) {
+  if (version.tombstone || version.key <= last_key_ || !shard::OwnsKey(slots_, version.key)) {
+    return BadRun();
+  }
+  if (run_.owner().stream() == 0) {
+    GRAPHDB_RETURN_IF_ERROR(shard::CheckKey(version.key));
+  } else if (storage::IsUniqueKey(version.key)) {
+    return BadRun();
+  }
+  if (stored_ != nullptr && storage::TagOfKey(version.key) != storage::TagOfKey(last_key_)) {
+    stored_.reset();
+  }
+  last_key_.assign(version.key.data(), version.key.size());
+  if (IsOutdated(version)) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const bool stored, IsStored(version));
+  if (stored && !GRAPHDB_MUTANT("rule-L8.skips-stored")) return absl::OkStatus();
+  return BadRunIfUndecodable(AddToSummary(version));
+}
+
+absl::StatusOr<bool> RunLoader::IsStored(const storage::VersionView& version) {
+  if (stored_ == nullptr) {
+    stored_ = snapshot_->Iterate(version.key, shard::AllKeysOf(storage::TagOfKey(version.key)).end);
+  }
+  shard::AdvanceTo(*stored_, version.key);
+  if (!stored_->Valid()) {
+    GRAPHDB_RETURN_IF_ERROR(stored_->status());
+    return false;
+  }
+  // No logical key is a prefix of another.
+  if (stored_->key().substr(0, version.key.size()) != version.key) return false;
+  const env::KvBatch::Op entry = EngineEntryOf(version);
+  if (stored_->key() != entry.key || stored_->value() != entry.value) return BadRun();
+  return true;
+}
+
+absl::Status RunLoader::AddToSummary(const storage::VersionView& version) {
+  summary_.set_highest(std::max(summary_.highest(), version.ts.value()));
+  if (storage::IsUniqueKey(version.key)) {
+    summary_.set_unique_keys(true);
+    return absl::OkStatus();
+  }
+  if (run_.owner().stream() != 0) {
+    shard::LiveDigest(*snapshot_, summary_.mutable_digest()).NoteOnlyVersion(version);
+  }
+  if (!storage::IsElementKey(version.key)) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(
+      shard::CountElement(state_.indexes(), version.key, version.value, 1, &counts_));
+  if (storage::TagOfKey(version.key) == storage::Tag::kEdge && !indexes_edges_) {
+    return absl::OkStatus();
+  }
+  if (GRAPHDB_MUTANT("rule-L8.run-entries")) return absl::OkStatus();
+  const env::KvBatch::Op entry = EngineEntryOf(version);
+  absl::Status added;
+  const auto add = [&](const std::string& key, absl::string_view value) {
+    if (added.ok()) added = entries_->Add(key, value);
+  };
+  GRAPHDB_RETURN_IF_ERROR(
+      shard::ForEachEntry(shard_, state_.indexes().indexes(), entry.key, entry.value, add));
+  return added;
+}
+
+absl::Status RunLoader::EndCheck() {
+  if (last_key_.empty() || crc_ != run_.crc32c()) return BadRun();
+  bool first_versions = !state_.indexes().counted();
+  for (const storage::KeyRange& range : shard::VersionRanges(slots_)) {
+    if (!first_versions) break;
+    const std::unique_ptr<env::KvIterator> it = snapshot_->Iterate(range.begin, range.end);
+    first_versions = !it->Valid();
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  summary_.set_first_versions(first_versions);
+  for (const auto& [name, added] : counts_) {
+    v1::RunSummary::Count* const count = summary_.add_counts();
+    count->set_kind(static_cast<uint32_t>(name.first));
+    count->set_name(name.second);
+    count->set_added(added);
+  }
+  summary_.mutable_digest()->set_cursor(storage::PrefixRange(last_key_).end);
+  summary_.set_valid(true);
+  phase_ = Phase::kEdges;
+  piece_ = 0;
+  return entries_->Finish();
+}
+
+// Index entries sort between edges and nodes, so the piece in which the edges end is read twice.
+absl::Status RunLoader::WritePiece() {
+  const bool wants_edges = phase_ == Phase::kEdges;
+  if (piece_ == run_.pieces()) {
+    phase_ = wants_edges ? Phase::kEntries : Phase::kDone;
+    return load_->EndRun();
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> piece,
+                           shard::ReadStagedPiece(*snapshot_, shard_, run_.run(), piece_));
+  const std::optional<std::string> versions = DecompressPiece(piece.value_or(""));
+  if (!versions.has_value())
+    return absl::DataLossError("storage.data_dir: a staged run is damaged");
+  GRAPHDB_RETURN_IF_ERROR(
+      storage::ForEachVersion(*versions, [&](const storage::VersionView& version) {
+        const bool is_edge = storage::TagOfKey(version.key) == storage::Tag::kEdge;
+        if (wants_edges && !is_edge) phase_ = Phase::kEntries;
+        if (is_edge != wants_edges || IsOutdated(version)) return absl::OkStatus();
+        const env::KvBatch::Op entry = EngineEntryOf(version);
+        return Write(entry.key, entry.value);
+      }));
+  if (phase_ != Phase::kEntries) ++piece_;
+  return absl::OkStatus();
+}
+
+absl::Status RunLoader::WriteEntries() {
+  for (size_t left = kRunStepEntries(); left > 0 && entries_->Valid(); --left) {
+    GRAPHDB_RETURN_IF_ERROR(Write(entries_->key(), entries_->value()));
+    GRAPHDB_RETURN_IF_ERROR(entries_->Next());
+  }
+  if (!entries_->Valid()) phase_ = Phase::kRest;
+  return absl::OkStatus();
+}
+
+// Other shards have keys between two tags, and a file that spanned them would overlap theirs.
+absl::Status RunLoader::Write(absl::string_view key, absl::string_view value) {
+  const storage::Tag tag = storage::TagOfKey(key);
+  if (std::exchange(written_tag_, tag) != tag) GRAPHDB_RETURN_IF_ERROR(load_->EndRun());
+  return load_->Add(key, value);
+}
+
+}  // namespace graphdb::cluster
