@@ -81,7 +81,9 @@ absl::StatusOr<bool> RunTarget::Ingest(const v1::IngestRun& run) {
   // The collector removes unique keys that no constraint comes to use.
   if (summary.unique_keys()) state_->set_collect_due(1);
   if (run.owner().stream() != 0) AddToFollower(summary);
-  if (state_->has_indexes()) GRAPHDB_RETURN_IF_ERROR(AddCounts(summary));
+  if (!state_->has_indexes()) return true;
+  state_->mutable_indexes()->clear_key_generations();  // the nodes may lack their keys (rule X7)
+  GRAPHDB_RETURN_IF_ERROR(AddCounts(summary));
   return true;
 }
 
@@ -96,7 +98,7 @@ absl::Status RunTarget::AddCounts(const v1::RunSummary& summary) {
   }
   indexes->clear_count_cursor();  // a count that is under way starts again
   if (!HasElementCounts(*indexes)) return absl::OkStatus();
-  for (const v1::RunSummary::Count& count : summary.counts()) {
+  for (const v1::RunSummary::AddedCount& count : summary.counts()) {
     deltas[{static_cast<Counted>(count.kind()), count.name()}] += count.added();
   }
   if (GRAPHDB_MUTANT("rule-L8.run-counts")) return absl::OkStatus();

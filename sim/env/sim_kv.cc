@@ -321,6 +321,18 @@ void SimKv::RequestFlush(Done done) {
                       });
 }
 
+// A load is durable at once, so a crash may keep it and lose the shard's earlier batches. Without
+// such batches it counts as one, whose loss stands for a crash just before it.
+void SimKv::Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+                   Done done) {
+  const bool overtakes = std::any_of(state_.pending_.begin(), state_.pending_.end(),
+                                     [shard](const auto& batch) { return batch.shard == shard; });
+  SimEngine::Ingest(shard, index, std::move(load), [&](absl::Status status) {
+    if (status.ok() && overtakes) state_.pending_.pop_back();
+    done(std::move(status));
+  });
+}
+
 std::unique_ptr<env::Sorter> SimKv::NewSorter(size_t) {
   return std::make_unique<env::MemorySorter>([&faults = faults_] {
     return faults.full ? absl::ResourceExhaustedError("sorter: no space left") : absl::OkStatus();

@@ -79,6 +79,8 @@ class SimKv final : public SimEngine {
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
   std::unique_ptr<env::KvReader> Snapshot() override;
   void RequestFlush(Done done) override;
+  void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
+              Done done) override;
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override;
   void Verify(env::KvVerification what, Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }

@@ -162,7 +162,7 @@ absl::Status RunLoader::EndCheck() {
   }
   summary_.set_first_versions(first_versions);
   for (const auto& [name, added] : counts_) {
-    v1::RunSummary::Count* const count = summary_.add_counts();
+    v1::RunSummary::AddedCount* const count = summary_.add_counts();
     count->set_kind(static_cast<uint32_t>(name.first));
     count->set_name(name.second);
     count->set_added(added);
