@@ -13,6 +13,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
+#include "core/shard/run_target.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 
@@ -22,6 +23,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   if (control.action_case() == v1::ShardControl::ACTION_NOT_SET) return absl::OkStatus();
   const auto key_sets = state_.indexes().key_generations();
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
+  RunTarget(shard_, reader_, &state_, batch_).DropIfCopyHasEnded();
   // Copied versions arrive without their unique keys (rule X7).
   const bool copies = state_.import().copying() || state_.live().role().mode() == v1::LIVE_FOLLOWER;
   if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_key_generations();
@@ -48,6 +50,10 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return import.AddVersions(control.import_versions());
     case v1::ShardControl::kUndoImport:
       return import.Undo(control.undo_import(), &result_->undo_after);
+    case v1::ShardControl::kStageRun:
+      return RunTarget(shard_, reader_, &state_, batch_).Stage(control.stage_run());
+    case v1::ShardControl::kIngestRun:
+      return RunTarget(shard_, reader_, &state_, batch_).Ingest(control.ingest_run());
     case v1::ShardControl::kLiveRole:
       return live.SetRole(control.live_role());
     case v1::ShardControl::kApplyCopy:

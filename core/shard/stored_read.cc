@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/image_read.h"
+#include "core/shard/import_target.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/page_relationships.h"
@@ -123,6 +124,7 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
   }
   // The journal lacks the versions that this side received as the follower of a migration.
   if (read.counts.empty() || ts.value() < state->live().serves_from()) return absl::OkStatus();
+  if (ReceivesCopies(*state)) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> counts,
                            CountsAt(reader, options.shard, state->indexes(), read.counts, ts));
   for (const uint64_t count : counts) out->add_counts(count);

@@ -106,10 +106,14 @@ bool SplitVersionedKey(absl::string_view key, absl::string_view* logical_key, Ti
   return true;
 }
 
+std::string VersionValue(absl::string_view value) {
+  return absl::StrCat(absl::string_view(&kPayload, 1), value);
+}
+
 void PutVersion(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts,
                 absl::string_view value) {
   GRAPHDB_CHECK_GT(ts.value(), 0u);
-  batch->Put(VersionedKey(logical_key, ts), absl::StrCat(absl::string_view(&kPayload, 1), value));
+  batch->Put(VersionedKey(logical_key, ts), VersionValue(value));
 }
 
 void PutTombstone(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts) {

@@ -40,6 +40,8 @@ std::string VersionedKey(absl::string_view logical_key, Timestamp ts);
 // False where `key` is too short.
 bool SplitVersionedKey(absl::string_view key, absl::string_view* logical_key, Timestamp* ts);
 
+// What the engine stores for a version that is no tombstone.
+std::string VersionValue(absl::string_view value);
 void PutVersion(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts,
                 absl::string_view value);
 void PutTombstone(env::KvBatch* batch, absl::string_view logical_key, Timestamp ts);

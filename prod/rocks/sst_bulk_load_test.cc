@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "prod/env/event_loop.h"
 #include "prod/env/system_clock.h"
+#include "prod/rocks/file_sorter.h"
 #include "prod/rocks/rocks_kv.h"
 #include "prod/testing/fresh_folder.h"
 
@@ -47,6 +48,20 @@ Entries ReadAll(const env::KvReader& reader, const std::string& lower = "",
   for (; it->Valid(); it->Next()) entries.emplace(it->key(), it->value());
   EXPECT_TRUE(it->status().ok());
   return entries;
+}
+
+TEST(ExternalSorterTest, TheSorterPortShowsEveryKeyOnceAndLeavesNoFile) {
+  const std::string folder = FreshFolder();
+  const auto sorter = NewFileSorter(folder + "/runs", /*memory_bytes=*/8000);
+  const Entries expected = AddRandomEntries(*sorter);
+  EXPECT_TRUE(std::filesystem::is_empty(folder));
+  std::vector<Entries::value_type> found;
+  ASSERT_TRUE(sorter->Finish().ok());
+  while (sorter->Valid()) {
+    found.emplace_back(sorter->key(), sorter->value());
+    ASSERT_TRUE(sorter->Next().ok());
+  }
+  EXPECT_THAT(found, testing::ElementsAreArray(expected));
 }
 
 TEST(ExternalSorterTest, TheRangesBetweenSplitKeysHoldEveryKeyOnceAndInOrder) {

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
 #include "core/graph/property_type.h"
@@ -19,6 +20,7 @@
 #include "core/graph/text/postings.h"
 #include "core/shard/meta_state_machine.h"
 #include "core/shard/records.h"
+#include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/oracles/key_check.h"
@@ -288,6 +290,9 @@ absl::StatusOr<Faults> FindIndexFaults(const env::KvReader& engine, uint32_t sha
     GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
                                                    engine, "shard state", shard::StateKey(shard)));
     if (!state.has_value()) continue;
+    // Such a replica is between two log indexes (rule L8).
+    GRAPHDB_ASSIGN_OR_RETURN(const auto loading, engine.Get(cluster::LoadingRecordKey(shard)));
+    if (loading.has_value()) continue;
     Scan scan;
     for (const v1::SlotRange& slots : state->slots()) {
       const storage::SlotRange span{Slot(static_cast<uint16_t>(slots.first())),

@@ -226,6 +226,7 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::inline_read_steps>("inline-read-steps", 0, kAny32),
     Node<&NodeKnobs::snapshot_window>("snapshot-window", 1, 64),
     Node<&NodeKnobs::ingests_snapshots>("ingest", 0, 1),
+    Node<&NodeKnobs::sends_runs>("runs", 0, 1),
     Node<&NodeKnobs::transfer_bytes_per_second>("transfer-rate", 0, kAny),
     Node<&NodeKnobs::follower_apply_ms>("follower-apply-ms", 0, 1000),
     Node<&NodeKnobs::inline_expression_work>("inline-work", 0, kAny32),

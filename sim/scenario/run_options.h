@@ -70,6 +70,7 @@ struct NodeKnobs {
   uint64_t install_step_bytes = 256u << 10;
   uint32_t snapshot_window = 8;
   bool ingests_snapshots = false;          // unlike the server, as follower_apply_ms
+  bool sends_runs = false;                 // likewise
   uint64_t transfer_bytes_per_second = 0;  // as in cluster::NodeOptions
   uint32_t read_entries_max = 10'000;
   uint64_t read_bytes_max = 4u << 20;

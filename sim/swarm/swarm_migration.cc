@@ -18,6 +18,15 @@ void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) DrawTuning(seed, options);
 }
 
+// Imports and backfills use sorted runs, which are often so small that a fault meets one.
+void DrawRuns(RunOptions* options) {
+  Random rng(StreamSeed(options->seed, "swarm.runs", 0));
+  options->knobs.sends_runs = rng.Chance(2, 3);
+  if (!options->knobs.sends_runs || rng.Chance(1, 3)) return;
+  options->knobs.thresholds["run-bytes"] = uint64_t{256} << rng.Between(1, 4);
+  options->knobs.thresholds["run-piece-bytes"] = uint64_t{64} << rng.Between(1, 4);
+}
+
 void DrawMembers(uint64_t seed, RunOptions* options) {
   DrawReshaping(seed, options);
   if (LivePlanOf(*options->migration).cluster_nodes == 1) options->reshape_mean = Duration();
@@ -28,6 +37,7 @@ void DrawLive(uint64_t seed, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   DrawSmallNodes(seed, rng, options);
+  DrawRuns(options);
   DrawMembers(seed, options);
 }
 
@@ -39,6 +49,7 @@ void FitPlanToRun(RunOptions* options) {
   MigrationPlan& plan = *options->migration;
   // A page costs more on three nodes, and workloads add many pages.
   if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
+  DrawRuns(options);
   // A plan that loses the cluster runs with its own clients only.
   *options = WithoutIgnoredOptions(*options);
 }

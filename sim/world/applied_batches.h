@@ -44,6 +44,7 @@ class AppliedBatches {
                const std::string& record_key);
   // A crash cut it off; a begun install is begun again.
   void OnStart(NodeId node);
+  bool Installs(NodeId node, ShardId group) const { return installing_.contains({node, group}); }
 
   // Since the last call.
   std::vector<AppliedBatch> Take() { return std::exchange(batches_, {}); }

@@ -12,6 +12,7 @@
 #include "core/base/buggify.h"
 #include "core/cluster/node/node.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/migrate/node_seams.h"
 #include "core/raft/codec.h"
 #include "core/raft/group.h"
@@ -33,6 +34,7 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.install_step_bytes = knobs.install_step_bytes;
   tuning.snapshot_window = knobs.snapshot_window;
   tuning.ingests_snapshots = knobs.ingests_snapshots;
+  tuning.sends_runs = knobs.sends_runs;
   tuning.read_entries_max = knobs.read_entries_max;
   tuning.read_bytes_max = knobs.read_bytes_max;
   tuning.scan_page_nodes = knobs.scan_page_nodes;
@@ -229,6 +231,9 @@ class ClusterProgram final : public Program, public RaftReplicas {
 
   std::string AppliedRecordKey(ShardId group) const override {
     return cluster::AppliedRecordKey(group);
+  }
+  std::string LoadingRecordKey(ShardId group) const override {
+    return cluster::LoadingRecordKey(group);
   }
 
   StoreId MemberStore() const override { return node_.member_store(); }

@@ -151,6 +151,8 @@ class Program {
   virtual void Drain(Duration limit, absl::AnyInvocable<void()> done) { done(); }
   // The engine's key of a group's applied record (rule L5); empty: it has none.
   virtual std::string AppliedRecordKey(ShardId group) const { return ""; }
+  // Likewise of its loading record (rule L8).
+  virtual std::string LoadingRecordKey(ShardId group) const { return ""; }
   // The store as which it belongs to a cluster; 0: to none.
   virtual StoreId MemberStore() const { return StoreId(); }
   virtual ServerView Server() const { return {}; }

@@ -243,13 +243,20 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
   slot.known = std::max(slot.known, slot.runs);
   slot.live->program = factory_(ConfigOf(node), slot.live->env);
   applied_.OnStart(node);
+  loaded_.OnStart(node);
   slot.live->kv->SetWriteListener([this, node, program = slot.live->program.get()](
                                       ShardId group, LogIndex index, const env::KvBatch& batch) {
     const std::string key = program->AppliedRecordKey(group);
     if (!key.empty()) applied_.OnWrite(node, group, index, batch, key);
-    if (write_listener_) write_listener_(node, group, index, *engine(node), batch);
-    if (batch_listener_) batch_listener_(node, group, index, batch);
-    if (apply_listener_) apply_listener_(group, index, batch);
+    const env::KvBatch* const whole =
+        key.empty() || applied_.Installs(node, group)
+            ? &batch
+            : loaded_.OnWrite(node, group, batch, program->LoadingRecordKey(group));
+    if (whole != nullptr) {
+      if (write_listener_) write_listener_(node, group, index, *engine(node), *whole);
+      if (batch_listener_) batch_listener_(node, group, index, *whole);
+      if (apply_listener_) apply_listener_(group, index, *whole);
+    }
     if (auto* watcher = ActiveWorldWatcher()) watcher->OnWrite(*this, node, group, index, batch);
   });
   const absl::Status started = slot.live->program->Start();

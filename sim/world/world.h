@@ -50,6 +50,7 @@
 #include "sim/scenario/run_options.h"
 #include "sim/world/applied_batches.h"
 #include "sim/world/halt.h"
+#include "sim/world/loaded_batches.h"
 #include "sim/world/milestones.h"
 #include "sim/world/program.h"
 
@@ -395,6 +396,7 @@ class World {
   const Life world_life_;
   std::vector<Slot> slots_;
   AppliedBatches applied_;
+  LoadedBatches loaded_;
   DurableListener durable_listener_;
   WriteListener write_listener_;
   ApplyListener apply_listener_;

@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/damage.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/cluster/replica/watched_iterator.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/records.h"
@@ -84,6 +85,8 @@ void CountingReader::Note(absl::string_view key, absl::string_view value) const 
 
 absl::StatusOr<std::optional<ElementTotals>> CountingReader::Counted() const {
   if (group_ == kMetaGroup) return std::nullopt;
+  GRAPHDB_ASSIGN_OR_RETURN(const auto loading, snapshot_->Get(LoadingRecordKey(group_)));
+  if (loading.has_value()) return std::nullopt;  // the counts may lack a load (rule L8)
   GRAPHDB_ASSIGN_OR_RETURN(
       const auto state,
       shard::GetRecord<v1::ShardStateRecord>(*snapshot_, "shard state", shard::StateKey(group_)));

@@ -12,6 +12,7 @@
 #include "core/base/threshold.h"
 #include "core/graph/text/postings.h"
 #include "core/shard/applier.h"
+#include "core/shard/import_target.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/node_filter.h"
@@ -120,7 +121,7 @@ absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
   GRAPHDB_ASSIGN_OR_RETURN(text::TermSelector selector, SelectorOf(search.terms()));
   PostingsPage page(context, std::move(selector), PositionOfCursor(search.from()));
   char mode = search.from().empty() ? kByElement : search.from()[0];
-  if (search.from().empty() && index != nullptr) {
+  if (search.from().empty() && index != nullptr && !ReceivesCopies(context.state)) {
     GRAPHDB_ASSIGN_OR_RETURN(
         page.postings.totals,
         TextTotalsAt(context.reader, context.shard, context.state.indexes(), *index, context.ts));
