@@ -1,18 +1,22 @@
-// Ownership, floors and collection: the part of Applier that keeps the shard's own state.
+// Ownership, floors and expiry: the part of Applier that keeps the shard's own state.
 #include <algorithm>
+#include <map>
+#include <numeric>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/strip.h"
+#include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
+#include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
-#include "core/shard/unique_keys.h"
-#include "core/storage/collect.h"
+#include "core/shard/retry_records.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
@@ -22,7 +26,8 @@ void Applier::PutState() {
   result_->state_changed = true;
 }
 
-absl::Status Applier::SetVersion(uint32_t version) {
+absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
+  const uint32_t version = set.version();
   if (version <= state_.cluster_version()) return absl::OkStatus();
   GRAPHDB_COVER("shard.cluster_version_switched");
   const auto reaches = [&](uint32_t step) {
@@ -37,6 +42,7 @@ absl::Status Applier::SetVersion(uint32_t version) {
     // Restored deltas leave old versions and tombstones that no entry of this log has written.
     // One pass of the collector finds out when they can be removed.
     for (const storage::KeyRange& range : VersionRanges(slots_)) {
+      if (set.without_garbage()) break;
       const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
       if (it->Valid()) NoteCollectDue(Timestamp(1));
       GRAPHDB_RETURN_IF_ERROR(it->status());
@@ -46,6 +52,7 @@ absl::Status Applier::SetVersion(uint32_t version) {
       state_.live().through() != 0) {
     state_.mutable_live()->set_stored_earlier(true);
   }
+  if (reaches(kGarbageQueueClusterVersion)) BeginGarbageQueue();
   state_.set_cluster_version(version);
   PutState();
   return absl::OkStatus();
@@ -116,56 +123,64 @@ absl::Status Applier::RaiseFloors(const v1::RaiseFloors& floors) {
   if (held != 0 && !GRAPHDB_MUTANT("rule-C3.keeps-versions")) read = std::min(read, held);
   read = std::min(read, ReadFloorLimit(state_));
   state_.set_read_floor(std::max(state_.read_floor(), read));
-  if (state_.has_indexes()) {
-    GRAPHDB_ASSIGN_OR_RETURN(result_->more_to_drop,
-                             TrimJournal(reader_, shard_, Timestamp(state_.start_ts_floor()),
-                                         pages_.records_dropped, state_.mutable_indexes(), batch_));
+  if (HasGarbageQueue()) {
+    v1::CollectionState* const collection = state_.mutable_collection();
+    collection->set_session_floor(std::max(collection->session_floor(), floors.session_floor()));
+    if (floors.has_clock()) {
+      batch_->Put(RetentionClockKey(shard_), EncodeRecord(floors.clock()));
+      const auto& steps = floors.clock().timestamps();
+      collection->set_count_through(std::accumulate(steps.begin(), steps.end(), uint64_t{0}));
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(
+        result_->more_to_drop,
+        GarbageQueue(shard_, reader_, &state_, batch_).Count(pages_.records_dropped));
   }
-  PutState();
+  GRAPHDB_RETURN_IF_ERROR(DropJournal());
   GRAPHDB_RETURN_IF_ERROR(DropFinishedRecords());
-  return DropRequests();
-}
-
-// Writes come with rising timestamps, so that the state is written once for each pass and
-// not for each write.
-void Applier::NoteCollectDue(Timestamp floor) {
-  if (state_.collect_due() != 0 && state_.collect_due() <= floor.value()) return;
-  state_.set_collect_due(floor.value());
+  GRAPHDB_RETURN_IF_ERROR(DropRequests());
   PutState();
-}
-
-absl::Status Applier::Collect(const v1::Collect& collect) {
-  if (collect.entries_max() == 0) return absl::DataLossError("collect: entries_max is 0");
-  if (collect.after_key() != state_.collect_after()) {
-    GRAPHDB_COVER("shard.collect_came_late");
-    return absl::OkStatus();
-  }
-  // Imported versions arrive in any order, and reads still need the versions below them.
-  if (state_.import().copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
-    return absl::OkStatus();
-  }
-  std::vector<storage::KeyRange> ranges = VersionRanges(slots_);
-  for (const storage::SlotRange& span : slots_.ranges()) {
-    ranges.push_back(storage::LogicalRange(storage::Tag::kUniqueKey, span));
-  }
-  storage::CollectOptions options;
-  options.is_obsolete = [this](absl::string_view key) {
-    return storage::IsUniqueKey(key) && !VouchesFor(state_.indexes(), GenerationOfKey(key));
-  };
-  options.floor = Timestamp(state_.read_floor());
-  if (GRAPHDB_MUTANT("rule-L5.collect-above-floor")) options.floor = kMaxTimestamp;
-  options.entries_max = collect.entries_max();
-  GRAPHDB_ASSIGN_OR_RETURN(
-      storage::CollectStep step,
-      storage::CollectVersions(reader_, ranges, collect.after_key(), options, batch_));
-  // A pass finds anew what is left to do.
-  if (collect.after_key().empty()) state_.clear_collect_due();
-  state_.set_collect_after(std::move(step.after));
-  if (step.due != kMaxTimestamp) NoteCollectDue(step.due);
-  PutState();
-  if (step.collected > 0) GRAPHDB_COVER("shard.versions_collected");
-  result_->collected = step.collected;
   return absl::OkStatus();
+}
+
+absl::Status Applier::DropJournal() {
+  if (state_.indexes().journal_from() == 0) return absl::OkStatus();
+  const uint64_t floor = state_.start_ts_floor();
+  state_.mutable_indexes()->set_journal_from(std::max(state_.indexes().journal_from(), floor));
+  const Timestamp head(state_.collection().journal_head());
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const Timestamp left,
+      TrimJournal(reader_, shard_, {head, Timestamp(floor)}, pages_.records_dropped, batch_));
+  result_->more_to_drop |= left.value() <= floor;
+  if (HasGarbageQueue()) state_.mutable_collection()->set_journal_head(left.value());
+  return absl::OkStatus();
+}
+
+// Such keys are rare: a retry fence may be delayed, and an import raises the floors.
+void Applier::LowerHeads() {
+  if (!state_.has_collection()) return;
+  constexpr size_t kSuffixOffset = storage::kKeyHeadBytes + sizeof(uint16_t);
+  v1::CollectionState* const heads = state_.mutable_collection();
+  bool lowered = false;
+  for (const env::KvBatch::Op& op : batch_->ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut) continue;
+    const storage::Tag tag = storage::TagOfKey(op.key);
+    if (tag != storage::Tag::kJournal && tag != storage::Tag::kShardMeta) continue;
+    absl::string_view rest = absl::string_view(op.key).substr(kSuffixOffset);
+    const auto lower = [&](uint64_t head) {
+      const uint64_t ts = LoadBig64(rest.data());
+      if (ts >= head || GRAPHDB_MUTANT("rule-T7.head-moves-back")) return head;
+      lowered = true;
+      return ts;
+    };
+    if (tag == storage::Tag::kJournal) {
+      heads->set_journal_head(lower(heads->journal_head()));
+    } else if (absl::ConsumePrefix(&rest, "age/")) {
+      heads->set_result_head(lower(heads->result_head()));
+    } else if (absl::ConsumePrefix(&rest, "fence-age/")) {
+      heads->set_fence_head(lower(heads->fence_head()));
+    }
+  }
+  if (lowered) PutState();
 }
 
 absl::Status Applier::DropFinishedRecords() {
@@ -193,7 +208,11 @@ absl::Status Applier::DropRequests() {
   std::map<uint64_t, uint64_t> through;  // session -> highest sequence dropped
   for (const bool fences : {false, true}) {
     const storage::KeyRange ages = fences ? FenceAgeRange(shard_) : DedupeAgeRange(shard_);
-    std::unique_ptr<env::KvIterator> it = reader_.Iterate(ages.begin, ages.end);
+    // The engine's tombstones of earlier drops lie below the head.
+    uint64_t head = fences ? state_.collection().fence_head() : state_.collection().result_head();
+    std::string begin = ages.begin;
+    PutBig64(&begin, head);
+    std::unique_ptr<env::KvIterator> it = reader_.Iterate(begin, ages.end);
     size_t dropped = 0;
     for (; it->Valid() && dropped < pages_.records_dropped; it->Next(), ++dropped) {
       GRAPHDB_ASSIGN_OR_RETURN(const RequestAge age, ParseAgeKey(it->key()));
@@ -202,19 +221,16 @@ absl::Status Applier::DropRequests() {
       GRAPHDB_RETURN_IF_ERROR(fences ? DropFence(age) : DropDedupe(age));
       uint64_t& last = through[age.session];
       last = std::max(last, age.sequence);
+      head = age.ts.value();
     }
     GRAPHDB_RETURN_IF_ERROR(it->status());
     result_->more_to_drop |= dropped == pages_.records_dropped;
+    if (!HasGarbageQueue()) continue;
+    if (dropped < pages_.records_dropped) head = state_.dedupe_floor();
+    v1::CollectionState* const heads = state_.mutable_collection();
+    fences ? heads->set_fence_head(head) : heads->set_result_head(head);
   }
-  for (const auto& [session, sequence] : through) {
-    const std::string key = DroppedKey(shard_, session);
-    GRAPHDB_ASSIGN_OR_RETURN(const auto before,
-                             GetRecord<v1::DroppedRecord>(reader_, "dropped", key));
-    v1::DroppedRecord record;
-    record.set_sequence(std::max(sequence, before.has_value() ? before->sequence() : 0));
-    batch_->Put(key, EncodeRecord(record));
-  }
-  return absl::OkStatus();
+  return UpdateSessionMarks(shard_, reader_, through, &state_, batch_);
 }
 
 absl::Status Applier::DropDedupe(const RequestAge& age) {

@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 
@@ -18,6 +19,10 @@ namespace graphdb::shard {
 namespace {
 
 constexpr Threshold kPageBytesMax{"retry-page-bytes", 1u << 20};
+// Marks are examined in a cycle, so they need no table of ages. At this ratio of examined to
+// written marks, at most about a quarter of the stored ones have expired.
+constexpr size_t kMarksExaminedPerMark = 4;
+constexpr size_t kMarksExaminedMin = 64;
 
 struct Table {
   v1::RetryRecord::Kind kind;
@@ -102,6 +107,35 @@ absl::Status StoreMark(ShardId shard, const env::KvReader& reader, uint64_t sess
   return absl::OkStatus();
 }
 
+absl::Status ExpireMarks(ShardId shard, const env::KvReader& reader,
+                         const std::map<uint64_t, uint64_t>& renewed, v1::ShardStateRecord* state,
+                         env::KvBatch* batch) {
+  v1::CollectionState* const collection = state->mutable_collection();
+  const std::string begin = DroppedKey(shard, collection->next_session());
+  const std::unique_ptr<env::KvIterator> it =
+      reader.Iterate(begin, DroppedKey(shard, UINT64_MAX) + '\0');
+  collection->clear_next_session();
+  size_t left = kMarksExaminedMin + kMarksExaminedPerMark * renewed.size();
+  for (; it->Valid(); it->Next(), --left) {
+    if (it->key().size() != begin.size()) return absl::DataLossError("dropped: malformed key");
+    const uint64_t session = LoadBig64(it->key().data() + begin.size() - sizeof(uint64_t));
+    if (left == 0) {
+      collection->set_next_session(session);
+      break;
+    }
+    if (renewed.contains(session) && !GRAPHDB_MUTANT("rule-T7.mark-renewed")) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(auto mark, DecodeRecord<v1::DroppedRecord>("dropped", it->value()));
+    if (mark.age() == 0) {
+      // It dates from an earlier cluster version, or a migration has copied it.
+      mark.set_age(state->dedupe_floor());
+      batch->Put(std::string(it->key()), EncodeRecord(mark));
+    } else if (mark.age() < collection->session_floor()) {
+      batch->Delete(std::string(it->key()));
+    }
+  }
+  return it->status();
+}
+
 }  // namespace
 
 v1::RetryRecord CommittedRetry(uint64_t session, uint64_t sequence,
@@ -170,6 +204,23 @@ absl::Status StoreRetryRecords(ShardId shard, const env::KvReader& reader,
     GRAPHDB_RETURN_IF_ERROR(StoreMark(shard, reader, session, sequence, batch));
   }
   return absl::OkStatus();
+}
+
+absl::Status UpdateSessionMarks(ShardId shard, const env::KvReader& reader,
+                                const std::map<uint64_t, uint64_t>& through,
+                                v1::ShardStateRecord* state, env::KvBatch* batch) {
+  const bool expire = state->cluster_version() >= kGarbageQueueClusterVersion;
+  for (const auto& [session, sequence] : through) {
+    const std::string key = DroppedKey(shard, session);
+    GRAPHDB_ASSIGN_OR_RETURN(const auto before,
+                             GetRecord<v1::DroppedRecord>(reader, "dropped", key));
+    v1::DroppedRecord record;
+    record.set_sequence(std::max(sequence, before.has_value() ? before->sequence() : 0));
+    if (expire) record.set_age(state->dedupe_floor());
+    batch->Put(key, EncodeRecord(record));
+  }
+  if (!expire || state->dedupe_floor() == 0) return absl::OkStatus();
+  return ExpireMarks(shard, reader, through, state, batch);
 }
 
 }  // namespace graphdb::shard

@@ -1,10 +1,12 @@
 // Carries what a shard knows about clients' requests to the other side of a live migration, so that
-// a write that is retried across a cutover takes effect once (rules T7 and M4).
+// a write that is retried across a cutover takes effect once (rules T7 and M4), and keeps the marks
+// of the sessions whose results have been dropped.
 //
 // Pure functions over a reader or a batch. Deterministic thread only.
 #pragma once
 
 #include <cstdint>
+#include <map>
 
 #include "absl/status/status.h"
 #include "core/base/ids.h"
@@ -24,5 +26,11 @@ absl::Status ListRetryRecords(ShardId shard, const env::KvReader& reader,
 // Stores the records of `copy` as if they had been written at `age`. Stored records only grow.
 absl::Status StoreRetryRecords(ShardId shard, const env::KvReader& reader,
                                const v1::ApplyCopy& copy, Timestamp age, env::KvBatch* batch);
+
+// Marks each session of `through` as dropped up to its sequence. From cluster version 10, it also
+// examines a proportionate number of other marks, and removes those below the session floor.
+absl::Status UpdateSessionMarks(ShardId shard, const env::KvReader& reader,
+                                const std::map<uint64_t, uint64_t>& through,
+                                v1::ShardStateRecord* state, env::KvBatch* batch);
 
 }  // namespace graphdb::shard

@@ -103,7 +103,10 @@ class Sweep {
     batch_->Delete(std::move(key));
     ++step_.collected;
   }
-  void NoteLeft(Timestamp due) { step_.due = std::min(step_.due, due); }
+  void NoteLeft(Timestamp due) {
+    step_.due = std::min(step_.due, due);
+    step_.left.push_back({logical_, due});
+  }
 
   const CollectOptions options_;
   env::KvBatch* const batch_;

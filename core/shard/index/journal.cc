@@ -125,18 +125,22 @@ absl::StatusOr<std::optional<std::vector<std::string>>> WrittenAfter(
   return std::vector<std::string>(keys.begin(), keys.end());
 }
 
-absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
-                                 uint32_t records_max, v1::IndexState* state, env::KvBatch* batch) {
-  if (state->journal_from() == 0) return false;
-  state->set_journal_from(std::max(state->journal_from(), floor.value()));
-  const std::unique_ptr<env::KvIterator> it = reader.Iterate(
-      storage::ShardKeyRange(Tag::kJournal, shard).begin, FirstKeyAbove(shard, floor));
+absl::StatusOr<Timestamp> TrimJournal(const env::KvReader& reader, ShardId shard,
+                                      std::pair<Timestamp, Timestamp> span, uint32_t records_max,
+                                      env::KvBatch* batch) {
+  if (span.first > span.second) return span.first;
+  const std::string begin = JournalKey(shard, span.first, {});
+  const std::unique_ptr<env::KvIterator> it =
+      reader.Iterate(begin, FirstKeyAbove(shard, span.second));
   for (uint32_t dropped = 0; it->Valid(); it->Next(), ++dropped) {
-    if (dropped == records_max) return true;
+    if (it->key().size() < begin.size()) return absl::DataLossError("a journal key is too short");
+    if (dropped == records_max) {
+      return Timestamp(LoadBig64(it->key().data() + begin.size() - sizeof(uint64_t)));
+    }
     batch->Delete(std::string(it->key()));
   }
   GRAPHDB_RETURN_IF_ERROR(it->status());
-  return false;
+  return span.second.Next();
 }
 
 absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>& ranges) const {

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -42,9 +43,11 @@ absl::StatusOr<std::optional<std::vector<std::string>>> WrittenAfter(
     const v1::NodeFilter& filter, Timestamp ts, absl::FunctionRef<bool(absl::string_view)> wanted,
     size_t keys_max);
 
-// Removes up to `records_max` records at or below `floor`. Returns whether more remain.
-absl::StatusOr<bool> TrimJournal(const env::KvReader& reader, ShardId shard, Timestamp floor,
-                                 uint32_t records_max, v1::IndexState* state, env::KvBatch* batch);
+// Removes up to `records_max` records with timestamps from `span.first` through `span.second`.
+// Returns the timestamp of the first one that is left, or else one above the span.
+absl::StatusOr<Timestamp> TrimJournal(const env::KvReader& reader, ShardId shard,
+                                      std::pair<Timestamp, Timestamp> span, uint32_t records_max,
+                                      env::KvBatch* batch);
 
 enum class Finding : uint8_t {
   kUnchanged,
