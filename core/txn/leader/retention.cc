@@ -5,19 +5,38 @@
 
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/shard/cluster_version.h"
+#include "core/shard/garbage_queue.h"
+#include "core/shard/records.h"
 
 namespace graphdb::txn {
+namespace {
+
+// While garbage only waits, the clock is stored at doubling intervals up to this one.
+constexpr uint32_t kClockStorePeriodsMax = 128;
+
+bool StoresClock(const shard::ShardStateView& state) {
+  return state.cluster_version >= shard::kGarbageQueueClusterVersion;
+}
+
+}  // namespace
 
 void Retention::BeginPeriod() {
+  if (periods_ == 0 && StoresClock(replica_.state()) && !GRAPHDB_MUTANT("rule-L5.clock-survives")) {
+    // A clock that cannot be read starts again, which only delays collection.
+    const auto stored = shard::GetRecord<v1::RetentionClock>(
+        replica_.engine(), "retention clock", shard::RetentionClockKey(replica_.options().shard));
+    if (stored.ok() && stored->has_value()) clock_ = RetentionClock(**stored);
+  }
   ++periods_;
-  samples_.push_back(replica_.newest_issued());
-  while (samples_.size() > LongestRetention() + 1u) samples_.pop_front();
+  clock_.Tick(replica_.newest_issued());
   std::erase_if(kept_until_, [this](const auto& kept) { return kept.second < periods_; });
 }
 
 void Retention::EndPeriod() {
   if (periods_ % kFloorPeriods == 0) ProposeFloors();
-  ProposeCollect();
+  // Every read and commit shows the leader a new timestamp.
+  collector_.OnPeriod(/*busy=*/clock_.Ago(1) != clock_.newest());
 }
 
 void Retention::KeepAlive(Timestamp start_ts) {
@@ -29,13 +48,11 @@ void Retention::KeepAlive(Timestamp start_ts) {
 void Retention::OnApplied(const shard::ApplyResult& result) {
   if (result.kind == v1::ShardCommand::kRaiseFloors) more_to_drop_ = result.more_to_drop;
   if (more_to_drop_) DropMore();
-  if (result.collected * 4 >= replica_.options().collect_entries_max) ProposeCollect();
+  collector_.OnApplied(result);
 }
 
 bool Retention::IsIdle() const {
-  const shard::ShardStateView& state = replica_.state();
-  const bool collects = state.collect_due != Timestamp() || !state.collect_after.empty();
-  return !collects && periods_ > active_period_ + LongestRetention() + 2 * kFloorPeriods;
+  return collector_.IsIdle() && periods_ > active_period_ + LongestRetention() + 2 * kFloorPeriods;
 }
 
 uint32_t Retention::LongestRetention() const {
@@ -43,28 +60,40 @@ uint32_t Retention::LongestRetention() const {
                    replica_.options().version_retention_periods});
 }
 
+Timestamp Retention::RetainedFrom() const {
+  const ShardLeaderOptions& options = replica_.options();
+  // Below the start_ts floor in any case.
+  const Timestamp read =
+      clock_.Ago(std::max(options.txn_life_periods, options.version_retention_periods));
+  if (options.read_floor_max == nullptr || GRAPHDB_MUTANT("rule-B5.keeps-versions")) return read;
+  return std::min(read, options.read_floor_max());
+}
+
+// The clock travels with every rise of the floors. It needs an entry of its own only while garbage
+// ages and no floor rises.
+bool Retention::ShouldStoreClock() const {
+  const shard::ShardStateView& state = replica_.state();
+  if (!StoresClock(state) || state.collect_due == Timestamp()) return false;
+  if (clock_.newest() > stored_newest_) return true;
+  return clock_.AgeOf(clock_.newest()) <= LongestRetention() &&
+         periods_ - stored_period_ >= std::min(stored_period_, kClockStorePeriodsMax);
+}
+
 void Retention::ProposeFloors() {
-  const auto sample = [&](uint32_t periods_ago) {
-    return samples_.size() > periods_ago ? samples_[samples_.size() - 1 - periods_ago]
-                                         : Timestamp();
-  };
-  Timestamp start = sample(replica_.options().txn_life_periods);
+  // A new leader does not know which transactions are kept alive, so it gives them time to say so.
+  const uint32_t life = replica_.options().txn_life_periods;
+  Timestamp start = periods_ > life ? clock_.Ago(life) : Timestamp();
   if (!kept_until_.empty() && !GRAPHDB_MUTANT("rule-T8.kept-alive")) {
     start = std::min(start, kept_until_.begin()->first);
   }
-  const Timestamp dedupe = sample(replica_.options().dedupe_retention_periods);
-  // Below the start_ts floor in any case.
-  Timestamp read = sample(
-      std::max(replica_.options().txn_life_periods, replica_.options().version_retention_periods));
-  if (replica_.options().read_floor_max != nullptr && !GRAPHDB_MUTANT("rule-B5.keeps-versions")) {
-    read = std::min(read, replica_.options().read_floor_max());
-  }
+  const Timestamp dedupe = clock_.Ago(replica_.options().dedupe_retention_periods);
+  const Timestamp read = RetainedFrom();
   const bool held = replica_.state().versions_held_from != Timestamp() &&
                     replica_.state().versions_held_from <= replica_.state().read_floor;
   const bool collects =
       replica_.state().collect_due != Timestamp() && read > replica_.state().read_floor && !held;
-  const bool rises =
-      start > replica_.state().start_ts_floor || dedupe > replica_.state().dedupe_floor || collects;
+  const bool rises = start > replica_.state().start_ts_floor ||
+                     dedupe > replica_.state().dedupe_floor || collects || ShouldStoreClock();
   if (!rises && more_to_drop_) return DropMore();
   if (!rises || proposals_.Contains(floors_proposal_)) return;
   GRAPHDB_COVER("txn.floors_raised");
@@ -72,6 +101,13 @@ void Retention::ProposeFloors() {
   command.mutable_raise_floors()->set_start_ts_floor(start.value());
   command.mutable_raise_floors()->set_dedupe_floor(dedupe.value());
   command.mutable_raise_floors()->set_read_floor(read.value());
+  if (StoresClock(replica_.state())) {
+    command.mutable_raise_floors()->set_session_floor(
+        clock_.Ago(replica_.options().session_retention_periods).value());
+    *command.mutable_raise_floors()->mutable_clock() = clock_.Store();
+    stored_period_ = periods_;
+    stored_newest_ = clock_.newest();
+  }
   floors_proposal_ = proposals_.Propose(std::move(command), {});
 }
 
@@ -84,17 +120,31 @@ void Retention::DropMore() {
   drop_proposal_ = proposals_.Propose(std::move(command), {});
 }
 
-// The next step of a pass over the shard's versions, or the first one where a pass would
-// find something: an idle shard proposes nothing.
-void Retention::ProposeCollect() {
-  const bool due = replica_.state().collect_due != Timestamp() &&
-                   replica_.state().collect_due <= replica_.state().read_floor;
-  if (!due && replica_.state().collect_after.empty()) return;
-  if (proposals_.Contains(collect_proposal_)) return;
-  v1::ShardCommand command;
-  command.mutable_collect()->set_after_key(replica_.state().collect_after);
-  command.mutable_collect()->set_entries_max(replica_.options().collect_entries_max);
-  collect_proposal_ = proposals_.Propose(std::move(command), {});
+v1::CollectionStats::Wait Retention::WaitsFor() const {
+  using Stats = v1::CollectionStats;
+  const shard::ShardStateView& state = replica_.state();
+  const Timestamp due = state.collect_due;
+  if (collector_.IsIdle()) return Stats::NOTHING;
+  if (state.import.copying()) return Stats::IMPORT;
+  if (due <= state.read_floor) return Stats::COLLECTOR;
+  if (RetainedFrom() < due) return Stats::RETENTION;
+  if (state.versions_held_from != Timestamp() && state.versions_held_from < due) return Stats::HOLD;
+  if (state.live_mode == v1::LIVE_FOLLOWER || state.live_mode == v1::LIVE_FENCED) {
+    return Stats::MIGRATION;
+  }
+  // Otherwise the floors are about to rise.
+  const bool rose = periods_ > replica_.options().txn_life_periods + kFloorPeriods;
+  return rose && state.start_ts_floor < due ? Stats::TRANSACTION : Stats::RETENTION;
+}
+
+void Retention::Describe(v1::CollectionStats* stats) const {
+  const shard::ShardStateView& state = replica_.state();
+  stats->set_backlog(state.collect_backlog);
+  stats->set_walking(state.walking);
+  stats->set_waits_for(WaitsFor());
+  if (state.collect_due == Timestamp()) return;
+  const auto period_ms = static_cast<uint64_t>(replica_.options().janitor_period.milliseconds());
+  stats->set_age_ms(clock_.AgeOf(state.collect_due) * period_ms);
 }
 
 }  // namespace graphdb::txn

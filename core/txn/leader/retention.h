@@ -7,11 +7,13 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 
+#include "core/txn/leader/collector.h"
 #include "core/txn/leader/local_replica.h"
 #include "core/txn/leader/proposals.h"
+#include "core/txn/leader/retention_clock.h"
+#include "proto/client.pb.h"
 
 namespace graphdb::txn {
 
@@ -30,6 +32,7 @@ class Retention {
   void OnApplied(const shard::ApplyResult& result);
   // Whether nothing is left to drop or collect.
   bool IsIdle() const;
+  void Describe(v1::CollectionStats* stats) const;
 
  private:
   static constexpr uint32_t kFloorPeriods = 8;  // Janitor periods between two RaiseFloors.
@@ -37,19 +40,25 @@ class Retention {
   uint32_t LongestRetention() const;
   void ProposeFloors();
   void DropMore();
-  void ProposeCollect();
+  // The read floor that txn.version_retention and history.retention allow.
+  Timestamp RetainedFrom() const;
+  bool ShouldStoreClock() const;
+  v1::CollectionStats::Wait WaitsFor() const;
 
   const LocalReplica& replica_;
   Proposals& proposals_;
-  uint32_t periods_ = 0;
-  uint32_t active_period_ = 0;                // The last period with activity.
-  std::deque<Timestamp> samples_;             // The newest issued timestamp of each period.
+  Collector collector_{replica_, proposals_};
+  RetentionClock clock_;
+  uint32_t periods_ = 0;        // of this leadership
+  uint32_t active_period_ = 0;  // The last period with activity.
+  // The period in which this leader last stored the clock, and the newest timestamp in it.
+  uint32_t stored_period_ = 0;
+  Timestamp stored_newest_;
   std::map<Timestamp, uint32_t> kept_until_;  // The last period of each transaction kept alive.
   bool more_to_drop_ = false;                 // Records remain below the present floors.
   // The last proposal of each kind.
   uint64_t floors_proposal_ = 0;
   uint64_t drop_proposal_ = 0;
-  uint64_t collect_proposal_ = 0;
 };
 
 }  // namespace graphdb::txn

@@ -1,0 +1,77 @@
+#include "core/txn/leader/collector.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutant.h"
+#include "core/shard/cluster_version.h"
+
+namespace graphdb::txn {
+namespace {
+
+// `collect_entries_max` is the allowance for one period. An ordinary step uses this part of it.
+constexpr uint64_t kCollectStepsPerPeriod = 8;
+// A step that has to keep up with large transactions uses at most this many times as much.
+constexpr uint64_t kCollectStepPeriodsMax = 16;
+// The collector may be this many times as fast as the writers.
+constexpr uint64_t kCollectLead = 2;
+
+}  // namespace
+
+bool Collector::HasQueue() const {
+  return replica_.state().cluster_version >= shard::kGarbageQueueClusterVersion;
+}
+
+bool Collector::IsDue() const {
+  const shard::ShardStateView& state = replica_.state();
+  if (HasQueue() && state.import.copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
+    return false;
+  }
+  return state.walking ||
+         (state.collect_due != Timestamp() && state.collect_due <= state.read_floor);
+}
+
+bool Collector::IsIdle() const {
+  return replica_.state().collect_due == Timestamp() && !replica_.state().walking;
+}
+
+void Collector::OnPeriod(bool busy) {
+  // An allowance is saved up only while there is a backlog, and a debt lasts for one period.
+  if (!IsDue() || !busy || allowance_ < 0) allowance_ = 0;
+  busy_ = busy;
+  allowance_ += replica_.options().collect_entries_max;
+  Propose();
+}
+
+void Collector::OnApplied(const shard::ApplyResult& result) {
+  if (!HasQueue()) {
+    // A pass over the shard hurries where a quarter is garbage.
+    if (result.collected * 4 >= replica_.options().collect_entries_max) Propose();
+    return;
+  }
+  if (result.kind == v1::ShardCommand::kCollect) {
+    allowance_ -= static_cast<int64_t>(result.collect_cost);
+  } else if (result.queued > 0) {
+    busy_ = true;
+    allowance_ += static_cast<int64_t>(kCollectLead * result.queued);
+    if (proposals_.Contains(proposal_)) queued_during_step_ += result.queued;
+  }
+  Propose();
+}
+
+void Collector::Propose() {
+  if (!IsDue() || proposals_.Contains(proposal_)) return;
+  uint64_t entries = replica_.options().collect_entries_max;
+  if (HasQueue()) {
+    if (busy_ && allowance_ <= 0) return;
+    entries = std::clamp(kCollectLead * std::exchange(queued_during_step_, 0),
+                         std::max<uint64_t>(entries / kCollectStepsPerPeriod, 1),
+                         std::min<uint64_t>(entries * kCollectStepPeriodsMax, UINT32_MAX));
+  }
+  v1::ShardCommand command;
+  command.mutable_collect()->set_after_key(replica_.state().collect_after);
+  command.mutable_collect()->set_entries_max(static_cast<uint32_t>(entries));
+  proposal_ = proposals_.Propose(std::move(command), {});
+}
+
+}  // namespace graphdb::txn
