@@ -5,6 +5,10 @@
 // The work is bounded by the size of that level, and it is done only after many writes, so a
 // workload that often pauses does not rewrite the level each time.
 //
+// It also compacts the whole engine when a fifth of its entries are tombstones, which RocksDB would
+// keep, with the data beneath them, until enough new data pushes them down. That rewrites at most
+// five entries for each tombstone, and happens only once in five minutes while writes continue.
+//
 // Private to this package. It runs on a thread of its own, and ends before the database is closed.
 #pragma once
 
@@ -34,9 +38,12 @@ class IdleCompaction {
   bool WaitOnePeriod();
   // Returns false if it has to be tried again, as when RocksDB is compacting the same files.
   bool Compact();
+  // Returns whether it has compacted the engine.
+  bool DropTombstones();
 
   rocksdb::DB& db_;
   const std::function<void()> done_;
+  uint64_t tombstones_left_ = 0;  // by the last such compaction, for the sake of snapshots
   std::mutex mutex_;
   std::condition_variable wake_;
   bool stop_ = false;   // guarded by mutex_
