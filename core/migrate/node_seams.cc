@@ -74,6 +74,7 @@ absl::StatusOr<cluster::FoundingState> ReadFoundingState(const env::KvReader& re
   state.indexes = marker->indexes;
   state.source_history = marker->source_history;
   state.users = marker->users;
+  GRAPHDB_ASSIGN_OR_RETURN(state.without_garbage, storage::IsFullRestore(reader, *marker));
   return state;
 }
 

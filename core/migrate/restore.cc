@@ -244,6 +244,7 @@ absl::Status Restore::MarkUnfinished() {
     RestoreMarker marker = result_;
     if (!GRAPHDB_MUTANT("rule-M1.before-any-serves")) marker.state = State::kInProgress;
     storage::PutRestoreMarker(&batch, marker);
+    storage::NoteFullRestore(&batch, marker);
     // Only if needed: a range deletion makes the engine compact what is ingested above it.
     for (const storage::Tag tag : kElementTags) {
       const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);

@@ -66,7 +66,10 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
   GRAPHDB_RETURN_IF_ERROR(RunBody(command));
   GRAPHDB_ASSIGN_OR_RETURN(const bool recorded, recorder_.Finish());
   if (recorded) PutState();
-  return UpdateIndexes(command.body_case());
+  GRAPHDB_RETURN_IF_ERROR(QueueGarbage(command.body_case()));
+  GRAPHDB_RETURN_IF_ERROR(UpdateIndexes(command.body_case()));
+  LowerHeads();
+  return absl::OkStatus();
 }
 
 absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
@@ -104,7 +107,7 @@ absl::Status Applier::RunBody(const v1::ShardCommand& command) {
     case Body::kCollect:
       return Collect(command.collect());
     case Body::kClusterVersion:
-      return SetVersion(command.cluster_version().version());
+      return SetVersion(command.cluster_version());
     case Body::kControl:
       return Control(command.control());
     case Body::kAdopt:
@@ -122,7 +125,6 @@ void Applier::PutWrite(absl::string_view key, Timestamp ts, bool tombstone,
   } else {
     storage::PutVersion(batch_, key, ts, value);
   }
-  NoteCollectDue(ts);
 }
 
 void Applier::Refuse(v1::Verdict verdict, std::string message) {

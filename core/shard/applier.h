@@ -20,6 +20,7 @@
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/shard/validation.h"
+#include "core/storage/collect.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
@@ -51,7 +52,6 @@ class Applier {
   absl::Status Finish(const v1::Finish& finish);
   absl::Status RaiseFloors(const v1::RaiseFloors& floors);
   absl::Status Adopt(const v1::Adopt& adopt);
-  absl::Status Collect(const v1::Collect& collect);
 
   // Whether a transaction may still enter here (rules T6, T7); false: the
   // verdict is set.
@@ -72,8 +72,6 @@ class Applier {
   void Refuse(v1::Verdict verdict, std::string message);
 
   void PutWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);
-  // At this read floor there may be something to collect.
-  void NoteCollectDue(Timestamp floor);
   void PutRecord(const v1::TxnId& txn, v1::TxnState state, Timestamp commit_ts,
                  const v1::TxnRecord* before);
   void PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::string& result);
@@ -82,12 +80,31 @@ class Applier {
 
   absl::Status DropFinishedRecords();
   absl::Status DropRequests();
+  absl::Status DropJournal();
+  // Keeps the heads of the tables that are trimmed by age at or below the keys of this batch.
+  void LowerHeads();
   absl::Status DropDedupe(const RequestAge& age);
   absl::Status DropFence(const RequestAge& age);
   absl::StatusOr<Timestamp> OldestOpen() const;
   void PutState();
-  absl::Status SetVersion(uint32_t version);
+  absl::Status SetVersion(const v1::SetClusterVersion& set);
   void CountInTestFormat();
+
+  // applier_collect.cc
+  bool HasGarbageQueue() const { return state_.cluster_version() >= kGarbageQueueClusterVersion; }
+  void BeginGarbageQueue();
+  // At this read floor there may be something to collect.
+  void NoteCollectDue(Timestamp floor);
+  // `creates`: the version is live, and the key had no live version.
+  void NoteClientWrite(absl::string_view key, Timestamp ts, bool creates);
+  // The shard has ceased to vouch for a set of unique keys.
+  void NoteObsoleteKeys();
+  bool IsObsolete(absl::string_view key) const;
+  absl::Status QueueGarbage(v1::ShardCommand::BodyCase kind);
+  absl::Status Collect(const v1::Collect& collect);
+  absl::Status CollectByPass(const storage::CollectOptions& options);
+  absl::Status CollectByQueue(storage::CollectOptions options);
+  absl::StatusOr<storage::CollectStep> Walk(const storage::CollectOptions& options);
 
   // applier_intents.cc
   // Whether the prepare is new, and the next piece; false: the verdict is set.
@@ -136,7 +153,8 @@ class Applier {
   storage::SlotSet slots_;
   // An entry commits at most one transaction.
   ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
-  std::vector<size_t> additions_;  // as in DeriveContext
+  std::vector<size_t> additions_;              // as in DeriveContext
+  std::vector<storage::GarbageItem> garbage_;  // that the entry will queue
 };
 
 }  // namespace graphdb::shard

@@ -26,7 +26,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   const bool copies = state_.import().copying() || state_.live().role().mode() == v1::LIVE_FOLLOWER;
   if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_key_generations();
   const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
-  if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteCollectDue(Timestamp(1));
+  if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteObsoleteKeys();
   result_->control_refused = !accepted;
   PutState();
   return absl::OkStatus();
@@ -147,6 +147,7 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
                                      absl::string_view value, bool adds) {
   if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
+  NoteClientWrite(key, ts, adds && !tombstone);
   if (storage::IsUniqueKey(key)) return absl::OkStatus();
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));

@@ -334,15 +334,16 @@ void ListFields(const google::protobuf::Descriptor& message, std::set<std::strin
 TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
   std::set<std::string> lines;
   for (const google::protobuf::Descriptor* const stored :
-       {v1::ChangeRecord::descriptor(), v1::DedupeRecord::descriptor(),
-        v1::DroppedRecord::descriptor(), v1::FenceRecord::descriptor(),
+       {v1::ChangeRecord::descriptor(),       v1::DedupeRecord::descriptor(),
+        v1::DroppedRecord::descriptor(),      v1::FenceRecord::descriptor(),
         v1::FilterIntentRecord::descriptor(), v1::JournalRecord::descriptor(),
-        v1::LiveState::descriptor(), v1::MemberRecord::descriptor(), v1::MetaCommand::descriptor(),
-        v1::MetaStateView::descriptor(), v1::PreparedRecord::descriptor(),
-        v1::RangeIntentRecord::descriptor(), v1::ShardCommand::descriptor(),
-        v1::ShardStateRecord::descriptor(), v1::TxnRecord::descriptor(),
-        v1::WriteIntentRecord::descriptor(), v1::MarkBlock::descriptor(),
-        v1::CatalogVersion::descriptor(), v1::BackupPiece::descriptor()}) {
+        v1::LiveState::descriptor(),          v1::MemberRecord::descriptor(),
+        v1::MetaCommand::descriptor(),        v1::MetaStateView::descriptor(),
+        v1::PreparedRecord::descriptor(),     v1::RangeIntentRecord::descriptor(),
+        v1::ShardCommand::descriptor(),       v1::ShardStateRecord::descriptor(),
+        v1::TxnRecord::descriptor(),          v1::WriteIntentRecord::descriptor(),
+        v1::MarkBlock::descriptor(),          v1::CatalogVersion::descriptor(),
+        v1::BackupPiece::descriptor(),        v1::GarbageRecord::descriptor()}) {
     ListFields(*stored, &lines);
   }
   std::ifstream in("core/shard/testdata/stored-fields.txt");

@@ -58,6 +58,9 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.read_floor = Timestamp(record->read_floor());
   view.collect_after = record->collect_after();
   view.collect_due = Timestamp(record->collect_due());
+  view.walking =
+      !view.collect_after.empty() || record->collection().walk() != v1::CollectionState::NONE;
+  view.collect_backlog = record->collection().backlog();
   view.cluster_version = VersionOf(record->cluster_version());
   view.versions_held_from = Timestamp(record->changes().versions_from());
   view.first_change = record->changes().first();

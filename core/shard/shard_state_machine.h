@@ -66,6 +66,8 @@ struct ApplyResult {
   std::vector<v1::TxnId> pending;           // FENCE_PENDING: settle these, fence again
   std::vector<Timestamp> resolved;          // intents of these are gone from this shard
   size_t collected = 0;                     // versions, by a collect
+  size_t collect_cost = 0;                  // of a collect, in items of the queue of garbage
+  size_t queued = 0;                        // items that were added to that queue
   bool more_to_drop = false;                // by raised floors: more than goes with one entry
   bool state_changed = false;               // what LoadShardState reads is another now
   bool control_refused = false;             // control: the action had no effect
@@ -103,6 +105,8 @@ struct ShardStateView {
   Timestamp read_floor;
   std::string collect_after;  // as in ShardStateRecord
   Timestamp collect_due;
+  bool walking = false;  // a pass or a walk over the versions is unfinished
+  uint64_t collect_backlog = 0;
   uint32_t cluster_version = kFirstClusterVersion;
   Timestamp versions_held_from;  // 0: no hold keeps versions
   uint64_t first_change = 0;     // the oldest record of the change log

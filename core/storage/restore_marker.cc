@@ -22,6 +22,7 @@ constexpr uint8_t kOriginVersion = 4;
 constexpr uint8_t kKindsVersion = 5;
 constexpr uint8_t kVersion = 6;
 constexpr absl::string_view kSuffix = "restore";
+constexpr absl::string_view kFullRestoreSuffix = "restore-full";
 
 std::string Text(absl::string_view bytes) { return std::string(bytes.data(), bytes.size()); }
 
@@ -202,6 +203,15 @@ absl::StatusOr<std::optional<RestoreMarker>> ReadRestoreMarker(const env::KvRead
   if (!bytes.has_value()) return std::optional<RestoreMarker>();
   GRAPHDB_ASSIGN_OR_RETURN(RestoreMarker marker, DecodeRestoreMarker(*bytes));
   return std::optional<RestoreMarker>(std::move(marker));
+}
+
+void NoteFullRestore(env::KvBatch* batch, const RestoreMarker& marker) {
+  batch->Put(NodeLocalKey(kFullRestoreSuffix), marker.snapshot_id);
+}
+
+absl::StatusOr<bool> IsFullRestore(const env::KvReader& reader, const RestoreMarker& marker) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto id, reader.Get(NodeLocalKey(kFullRestoreSuffix)));
+  return id == marker.snapshot_id;
 }
 
 absl::Status CheckRestoreFinished(const std::optional<RestoreMarker>& marker) {

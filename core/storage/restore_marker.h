@@ -60,6 +60,11 @@ void PutRestoreMarker(env::KvBatch* batch, const RestoreMarker& marker);
 // Unset: nothing was ever restored here.
 absl::StatusOr<std::optional<RestoreMarker>> ReadRestoreMarker(const env::KvReader& reader);
 
+// Records that the graph is being replaced by the full snapshot of `marker`.
+void NoteFullRestore(env::KvBatch* batch, const RestoreMarker& marker);
+// Whether no delta has followed that snapshot, so that the engine holds no garbage.
+absl::StatusOr<bool> IsFullRestore(const env::KvReader& reader, const RestoreMarker& marker);
+
 // kFailedPrecondition for an unfinished restore; names the command that ends it.
 absl::Status CheckRestoreFinished(const std::optional<RestoreMarker>& marker);
 

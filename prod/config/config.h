@@ -127,6 +127,12 @@ struct HistoryConfig {
   uint64_t changes_retention_seconds = uint64_t{24} * 3600;  // 0: there is no change feed
 };
 
+struct TxnConfig {
+  uint64_t version_retention_seconds = 660;
+  uint64_t dedupe_retention_seconds = 600;
+  uint64_t session_retention_seconds = uint64_t{24} * 3600;
+};
+
 struct ScrubConfig {
   uint64_t period_seconds = uint64_t{24} * 3600;  // 0: only on request
   uint64_t bytes_per_second = uint64_t{8} << 20;  // 0: no limit
@@ -174,6 +180,7 @@ struct Config {
   MetricsConfig metrics;
   HoldsConfig holds;
   HistoryConfig history;
+  TxnConfig txn;
   ScrubConfig scrub;
   BackupConfig backup;
   bool holds_upgrade = false;  // upgrade.hold

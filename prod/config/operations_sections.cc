@@ -11,6 +11,7 @@ namespace {
 
 constexpr size_t kNameBytesMax = 64;
 constexpr uint64_t kRetentionSecondsMax = uint64_t{30} * 86400;
+constexpr uint64_t kTxnRetentionSecondsMin = 30;  // txn.life
 constexpr uint64_t kScrubPeriodSecondsMax = uint64_t{365} * 86400;
 constexpr uint64_t kScrubRateMin = uint64_t{64} << 10;
 
@@ -67,6 +68,13 @@ void ReadOperationsSections(const YamlSection& root, Config* config) {
   history.Seconds("retention", 0, kRetentionSecondsMax, &config->history.retention_seconds);
   history.Seconds("changes_retention", 0, kRetentionSecondsMax,
                   &config->history.changes_retention_seconds);
+  const YamlSection txn = root.Section("txn");
+  txn.Seconds("version_retention", kTxnRetentionSecondsMin, kRetentionSecondsMax,
+              &config->txn.version_retention_seconds);
+  txn.Seconds("dedupe_retention", kTxnRetentionSecondsMin, kRetentionSecondsMax,
+              &config->txn.dedupe_retention_seconds);
+  txn.Seconds("session_retention", kTxnRetentionSecondsMin, kRetentionSecondsMax,
+              &config->txn.session_retention_seconds);
   ReadBackup(root.Section("backup"), &config->backup);
   ReadScrub(root.Section("scrub"), &config->scrub);
   root.Section("upgrade").Boolean("hold", &config->holds_upgrade);

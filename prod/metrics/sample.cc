@@ -1,6 +1,7 @@
 #include "prod/metrics/sample.h"
 
 #include "absl/strings/str_cat.h"
+#include "prod/metrics/collection_metrics.h"
 #include "prod/metrics/families.h"
 #include "prod/metrics/health_metrics.h"
 #include "prod/metrics/scrub_metrics.h"
@@ -113,6 +114,7 @@ std::string SampleText(const Sample& sample) {
   out.Gauge("graphdb_ready", "1 if /readyz succeeds",
             sample.ready && sample.problem.empty() ? 1 : 0);
   AddRaft(sample.raft, &out);
+  AddCollection(sample.raft, &out);
   AddHealthMetrics(sample.health, &out);
   out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",
               static_cast<double>(sample.elections));

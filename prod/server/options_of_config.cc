@@ -28,6 +28,10 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.adjacency_cache_lists = config.storage.cache_size;
   options.log_entries_kept = kLogEntriesKept;
   options.tuning.id_block = kIdBlock;
+  const auto periods = [](uint64_t seconds) { return static_cast<uint32_t>(2 * seconds); };
+  options.tuning.version_retention_periods = periods(config.txn.version_retention_seconds);
+  options.tuning.dedupe_retention_periods = periods(config.txn.dedupe_retention_seconds);
+  options.tuning.session_retention_periods = periods(config.txn.session_retention_seconds);
   options.node_cache_bytes = config.resources.node_cache_bytes;
   options.memory_budget_bytes = config.resources.memory_budget_bytes;
   options.read_cache_bytes = config.resources.read_cache_bytes;

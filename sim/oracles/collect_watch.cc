@@ -8,11 +8,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/oracles/garbage_check.h"
 #include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim {
@@ -169,6 +171,10 @@ MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
           WithValues("an entry in the table of ages", "no entry", {.groups = {shard}})};
     }
     const auto state = shard::LoadShardState(shard, engine);
+    if (state.ok() && state->cluster_version >= shard::kGarbageQueueClusterVersion) {
+      if (MaybeViolation violation = CheckGarbageGoes(engine, shard)) return violation;
+      continue;
+    }
     // A pass that is under way finds the rest itself.
     if (!state.ok() || !state->collect_after.empty()) continue;
     const bool none = state->collect_due == Timestamp();

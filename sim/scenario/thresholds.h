@@ -90,6 +90,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"undecoded-bytes", 1, 64},
     {"restore-seek-steps", 1, 2},
     {"file-hash-bytes", 1, 512},
+    {"garbage-record-items", 1, 4},
     {"listed-values-writes", 1, 2},
     {"image-seek-steps", 1, 2},
     {"image-changed-nodes", 2, 16},

@@ -283,6 +283,7 @@ control::JobResult RaftStats(control::JobRef job) {
     group->set_commit(status.commit.value());
     group->set_applied(status.applied.value());
     group->set_lag(host.lag());
+    host.machine()->Describe(group);
     group->set_first_index(status.first.value());
     group->set_last_index(status.last.value());
     group->set_leader(context.NodeName(host.leader_node()));

@@ -43,6 +43,7 @@ struct FoundingState {
   std::vector<graph::IndexDefinition> indexes;  // of the restored file
   std::string source_history = {};              // empty for the source's first history
   std::vector<graph::UserRecord> users = {};
+  bool without_garbage = false;  // each key has one version, which is live
 };
 
 // How long holds last and how much they may keep.

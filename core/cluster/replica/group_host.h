@@ -53,6 +53,7 @@ class GroupHost {
 
   // The machine outlives the host's use of it; set before Start.
   void SetMachine(StateMachine* machine) { machine_ = machine; }
+  const StateMachine* machine() const { return machine_; }
   // From what log and engine kept. Redoes a begun install first, and is ready
   // when `running()` turns true. kDataLoss where log and engine disagree.
   absl::Status Start(raft::RecoveredGroup recovered, const v1::DroppedReplica& dropped = {});

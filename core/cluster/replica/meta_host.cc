@@ -129,6 +129,9 @@ void MetaHost::ProposeFounding() {
     found->mutable_copy()->set_source(founding.source_cluster);
     found->mutable_copy()->set_through(founding.source_through.value());
   }
+  if (founding.without_garbage && options_.newest_version >= shard::kGarbageQueueClusterVersion) {
+    found->mutable_copy()->set_without_garbage(true);
+  }
   if (!founding.indexes.empty()) {
     *found->mutable_indexes() = graph::ToProto(founding.indexes);
     *found->mutable_copy()->mutable_indexes() = found->indexes();

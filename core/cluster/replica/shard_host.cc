@@ -35,6 +35,7 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.founding_slots = shard::ShardMap::Equal(options.num_shards).Entry(shard).slots;
   out.txn_life_periods = options.txn_life_periods;
   out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
+  out.session_retention_periods = options.tuning.session_retention_periods;
   out.version_retention_periods = options.tuning.version_retention_periods;
   out.read_floor_max = [&router] {
     const v1::MetaStateView* const meta = router.KnownMeta();
@@ -136,7 +137,9 @@ Task<bool> ShardHost::RunBuildSteps() {
 }
 
 void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
-  if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version});
+  const v1::MetaStateView* const meta = router_.KnownMeta();
+  const bool without_garbage = meta != nullptr && meta->copy().without_garbage();
+  if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version, without_garbage});
   if (leader_.leading() && leader_.state().cluster_version >= shard::kIndexClusterVersion &&
       leader_.state().schema_revision < schema.revision() && !following_schema_) {
     following_schema_ = true;

@@ -47,6 +47,9 @@ class ShardHost final : public StateMachine {
   void ReadFailed(raft::ReadId id) override;
   std::vector<storage::KeyRange> OwnedRanges() const override;
   absl::Status Restored() override;
+  void Describe(v1::RaftGroupStats* stats) const override {
+    *stats->mutable_collection() = leader_.collection();
+  }
 
   // Called periodically. A leader follows the meta group's cluster version and schema, and advances
   // the shard's hold clock.

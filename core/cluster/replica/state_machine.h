@@ -13,6 +13,7 @@
 #include "core/env/kv_engine.h"
 #include "core/raft/types.h"
 #include "core/storage/keys.h"
+#include "proto/client.pb.h"
 
 namespace graphdb::cluster {
 
@@ -43,6 +44,7 @@ class StateMachine {
   // The engine's content was replaced by an installed snapshot. An error stops the node:
   // this program doesn't know the cluster version of that state.
   virtual absl::Status Restored() = 0;
+  virtual void Describe(v1::RaftGroupStats* stats) const {}
 };
 
 }  // namespace graphdb::cluster

@@ -209,6 +209,10 @@ void Leadership::On(const shard_event::ClusterVersion& event) {
     return;
   v1::ShardCommand command;
   command.mutable_cluster_version()->set_version(replica_.state().cluster_version + 1);
+  // Older programs would ignore the field.
+  command.mutable_cluster_version()->set_without_garbage(
+      event.without_garbage && event.version >= shard::kGarbageQueueClusterVersion &&
+      command.cluster_version().version() == shard::kMigrationClusterVersion);
   switch_proposal_ = proposals_.Propose(std::move(command), Proposal());
 }
 

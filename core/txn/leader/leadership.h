@@ -44,6 +44,7 @@ class Leadership {
 
   const ReadFloor& floor() const { return floor_; }
   const Reservations& reservations() const { return reservations_; }
+  const Retention& retention() const { return retention_; }
   size_t queued() const { return reads_.size() + writes_.size(); }
   Timestamp newest_read() const { return reads_.newest_answered(); }
 

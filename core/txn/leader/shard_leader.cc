@@ -32,6 +32,7 @@ class ShardLeader::Impl {
   }
   void On(shard_event::Applied& event) {
     replica.NoteApplied(event.index);
+    collected += event.result.collected;
     if (leadership.has_value()) leadership->On(event);
   }
   void On(shard_event::OracleReply& event) {
@@ -47,6 +48,7 @@ class ShardLeader::Impl {
   std::optional<Leadership> leadership;
   // The simulator's oracles may look only after the leadership has ended.
   Timestamp last_newest_read;
+  uint64_t collected = 0;  // versions
 };
 
 ShardLeader::ShardLeader(ShardLeaderOptions options, const env::KvEngine& engine,
@@ -79,6 +81,13 @@ LeaderMemory ShardLeader::memory() const {
   memory.queued = impl_->leadership->queued();
   memory.vectors = impl_->replica.vectors()->Parts();
   return memory;
+}
+
+v1::CollectionStats ShardLeader::collection() const {
+  v1::CollectionStats stats;
+  stats.set_collected(impl_->collected);
+  if (leading()) impl_->leadership->retention().Describe(&stats);
+  return stats;
 }
 
 std::optional<Timestamp> ShardLeader::commit_floor() const {

@@ -48,6 +48,7 @@
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/storage/node_cache.h"
+#include "proto/client.pb.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::shard {
@@ -78,12 +79,14 @@ struct ShardLeaderOptions {
   uint32_t txn_life_periods = 60;
   // Named limit "txn.dedupe_retention" (rule T7), in janitor periods.
   uint32_t dedupe_retention_periods = 1200;
+  // Named limit "txn.session_retention" (rule T7), in janitor periods.
+  uint32_t session_retention_periods = 172'800;
   // Named limit "txn.version_retention": the read floor follows the oracle at this distance
   // or at that of txn.life, whichever is longer, in janitor periods. No request lives as long.
   uint32_t version_retention_periods = 1320;
   // Returns the highest read floor that history.retention allows. Null: any.
   std::function<Timestamp()> read_floor_max = nullptr;
-  uint32_t collect_entries_max = 2'000;  // versions that one Collect looks at
+  uint32_t collect_entries_max = 2'000;  // see core/txn/leader/collector.h
 
   size_t queue_max = 4096;               // requests waiting; more are answered SHARD_BUSY
   uint32_t commit_ts_attempts_max = 16;  // timestamps taken for one commit
@@ -133,6 +136,7 @@ struct LostLeadership {};
 // Meta has this cluster version.
 struct ClusterVersion {
   uint32_t version = 0;
+  bool without_garbage = false;  // as in v1::CopyState
 };
 struct Timer {
   uint64_t id = 0;
@@ -217,6 +221,7 @@ class ShardLeader {
   // The floor that it takes timestamps for commits by; nullopt until it has one.
   std::optional<Timestamp> commit_floor() const;
   LeaderMemory memory() const;
+  v1::CollectionStats collection() const;
 
  private:
   class Impl;

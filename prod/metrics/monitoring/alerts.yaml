@@ -271,6 +271,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The data of {{ $labels.instance }} has not been checked for three periods"
+      - alert: GraphDBCollectionBehind
+        expr: >-
+          max by (job, group, cause) (graphdb_collection_waiting{cause!="retention"}) == 1
+        for: 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "The garbage of group {{ $labels.group }} waits for: {{ $labels.cause }}"
+          description: >-
+            Its disk use grows meanwhile. See "Garbage collection" in docs/operating/monitoring.md.
       - alert: GraphDBUpgradeHeld
         expr: >-
           max by (job) (graphdb_upgrade_held) == 1
