@@ -188,9 +188,9 @@ absl::Status Restore::PlanDelta() {
     if (!options_.force_consistency) return SucceedUnchanged();
     if (stager_.entries() == 0) return VerifyAfterDelta();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const env::KvReader* const staged, ports_.load.Seal());
-  if (outcome_ == Outcome::kUnchanged) return Ingest();
-  delta_check_.emplace(ports_.engine, result_.to_seq, *staged);
+  GRAPHDB_ASSIGN_OR_RETURN(staged_delta_, ports_.load.Seal());
+  if (outcome_ == Outcome::kUnchanged) return DropDerivedData();
+  delta_check_.emplace(ports_.engine, result_.to_seq, *staged_delta_);
   return Then(&Restore::CheckDelta);
 }
 
@@ -210,7 +210,16 @@ absl::Status Restore::CheckDelta() {
   GRAPHDB_ASSIGN_OR_RETURN(result_, MarkerAfterDelta(result_, file_, delta_check_->change()));
   result_.users = WantedUsers();
   delta_check_.reset();
-  return MarkUnfinished();
+  const bool same_indexes =
+      result_.indexes == folder_.marker->indexes || GRAPHDB_MUTANT("rule-M8.same-definitions");
+  extends_derived_ = ports_.derived_load != nullptr && folder_.derived.has_value() &&
+                     same_indexes && !options_.force_consistency;
+  if (!extends_derived_) return MarkUnfinished();
+  GRAPHDB_COVER("migrate.restore_extends_derived");
+  // The staged versions cannot be read after they have been ingested.
+  derivation_.emplace(*staged_delta_, ports_.engine, *folder_.derived, result_,
+                      *ports_.derived_load);
+  return Then(&Restore::DeriveStep);
 }
 
 absl::Status Restore::VerifyAfterDelta() {
@@ -218,8 +227,7 @@ absl::Status Restore::VerifyAfterDelta() {
 }
 
 absl::Status Restore::DeltaVerified(const std::string& difference) {
-  if (difference.empty())
-    return outcome_ == Outcome::kUnchanged ? SucceedUnchanged() : MarkFinished();
+  if (difference.empty()) return staged_delta_ == nullptr ? SucceedUnchanged() : Derive();
   return absl::DataLossError(absl::StrCat(
       "the data folder is inconsistent, and a delta cannot repair it: ", difference,
       "; restore the full snapshot with --force-consistency, then apply the deltas again"));
@@ -232,8 +240,24 @@ std::vector<graph::UserRecord> Restore::WantedUsers() const {
   return UsersAfter(folder_, file_.header);
 }
 
+void Restore::DeleteDerivedData(env::KvBatch* batch) const {
+  if (!folder_.has_derived || extends_derived_) return;
+  for (const storage::KeyRange& range : DerivedRanges()) batch->DeleteRange(range.begin, range.end);
+}
+
+// For a delta that is applied again to repair the graph, which may add older versions.
+absl::Status Restore::DropDerivedData() {
+  if (!folder_.has_derived) return Ingest();
+  env::KvBatch batch;
+  DeleteDerivedData(&batch);
+  GRAPHDB_RETURN_IF_ERROR(
+      ports_.engine.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
+  return FlushThen(&Restore::Ingest);
+}
+
 absl::Status Restore::MarkUnfinished() {
   env::KvBatch batch;
+  DeleteDerivedData(&batch);
   if (options_.incremental) {
     RestoreMarker marker = *folder_.marker;
     marker.state = State::kDeltaPending;
@@ -258,11 +282,56 @@ absl::Status Restore::MarkUnfinished() {
 
 absl::Status Restore::Ingest() {
   const bool verify = options_.incremental && options_.force_consistency;
-  const Step next = verify ? &Restore::VerifyAfterDelta : &Restore::MarkFinished;
-  ports_.load.Ingest([self = shared_from_this(), next](absl::Status status) {
-    self->EndIfError(status.ok() ? self->MakeDurableThen(next) : std::move(status));
+  return IngestThen(ports_.load, verify ? &Restore::VerifyAfterDelta : &Restore::Derive);
+}
+
+absl::Status Restore::IngestThen(env::BulkLoad& load, Step step) {
+  load.Ingest([self = shared_from_this(), step](absl::Status status) {
+    self->EndIfError(status.ok() ? self->MakeDurableThen(step) : std::move(status));
   });
   return absl::OkStatus();
+}
+
+absl::Status Restore::Derive() {
+  if (extends_derived_) return IngestDerivedData();
+  // The delta that completes the folder derives everything.
+  if (ports_.derived_load == nullptr || result_.state != State::kComplete) return Conclude();
+  derivation_.emplace(ports_.engine, result_, *ports_.derived_load);
+  return Then(&Restore::DeriveStep);
+}
+
+absl::Status Restore::DeriveStep() {
+  GRAPHDB_RETURN_IF_ERROR(derivation_->Step(options_.limits.compare_entries));
+  const auto nodes = static_cast<uint64_t>(derivation_->nodes());
+  const auto edges = static_cast<uint64_t>(derivation_->relationships());
+  if (options_.on_derive && !extends_derived_) {
+    options_.on_derive(nodes + edges, result_.nodes + result_.edges);
+  }
+  if (!derivation_->done()) return Then(&Restore::DeriveStep);
+  if (extends_derived_) return MarkUnfinished();
+  // The counts are trusted from now on, so they must not rest on one scan (rule K1).
+  if (nodes == result_.nodes && edges == result_.edges) return IngestDerivedData();
+  return absl::DataLossError(absl::StrCat("the data folder holds ", nodes, " nodes and ", edges,
+                                          " relationships, expected ", result_.nodes, " and ",
+                                          result_.edges,
+                                          "; restore the full snapshot with --force-consistency"));
+}
+
+absl::Status Restore::IngestDerivedData() {
+  return IngestThen(*ports_.derived_load, &Restore::RecordDerivedData);
+}
+
+absl::Status Restore::RecordDerivedData() {
+  env::KvBatch batch;
+  batch.Put(shard::RestoredDataKey(), shard::EncodeRestoredData(derivation_->result()));
+  GRAPHDB_RETURN_IF_ERROR(
+      ports_.engine.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
+  // Otherwise the record becomes durable with the marker.
+  return outcome_ == Outcome::kUnchanged ? FlushThen(&Restore::Conclude) : Conclude();
+}
+
+absl::Status Restore::Conclude() {
+  return outcome_ == Outcome::kUnchanged ? SucceedUnchanged() : MarkFinished();
 }
 
 absl::Status Restore::MarkFinished() {

@@ -6,8 +6,9 @@
 //   restore->Start();
 //
 // The steps are: inspect the engine; read and verify the file once, staging its entries in the
-// bulk load; check the staged entries; mark the restore as unfinished; ingest the entries; mark the
-// restore as finished. Each of the last three is durable before the next begins.
+// bulk load; check the staged entries; mark the restore as unfinished; ingest the entries; derive
+// and ingest index entries, counts and unique keys; mark the restore as finished. Each of the last
+// four is durable before the next begins. A delta derives only from its own versions.
 //
 // Invariants:
 //   1. A file that is damaged or refused changes nothing in the engine.
@@ -41,6 +42,7 @@
 #include "core/env/kv_engine.h"
 #include "core/env/scheduler.h"
 #include "core/migrate/restore_check.h"
+#include "core/migrate/restore_derived.h"
 #include "core/migrate/restore_rules.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/storage/restore_marker.h"
@@ -74,6 +76,8 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
     env::BulkLoad& load;
     env::Scheduler& scheduler;
     LaterChanges* changes = nullptr;  // only with a full snapshot
+    // Like `load`, for the derived data. Without it, the cluster has to derive that itself.
+    env::BulkLoad* derived_load = nullptr;
   };
 
   // The work of one step. Small limits turn a small graph into many steps.
@@ -93,6 +97,8 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
     // Optional. Called during checks of a whole graph.
     std::function<void(uint64_t entries_done, uint64_t entries)> on_check = {};
     Limits limits = {};
+    // Optional. Called while the derived data of a whole graph is computed.
+    std::function<void(uint64_t elements_done, uint64_t elements)> on_derive = {};
   };
 
   enum class Outcome : uint8_t {
@@ -148,8 +154,16 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
   std::vector<graph::UserRecord> WantedUsers() const;
 
   absl::Status MarkUnfinished();
+  absl::Status DropDerivedData();
   absl::Status Ingest();
+  absl::Status Derive();
+  absl::Status DeriveStep();
+  absl::Status IngestDerivedData();
+  absl::Status RecordDerivedData();
+  absl::Status Conclude();
   absl::Status MarkFinished();
+  void DeleteDerivedData(env::KvBatch* batch) const;
+  absl::Status IngestThen(env::BulkLoad& load, Step step);
   absl::Status MakeDurableThen(Step step);
   absl::Status Succeed();
   absl::Status SucceedUnchanged();
@@ -181,6 +195,9 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
 
   std::optional<Comparison> comparison_;
   std::optional<DeltaCheck> delta_check_;
+  const env::KvReader* staged_delta_ = nullptr;
+  std::optional<Derivation> derivation_;
+  bool extends_derived_ = false;  // the folder keeps its derived data, and gets that of the delta
   storage::RestoreMarker result_;
   Outcome outcome_ = Outcome::kWritten;
   std::string difference_;

@@ -67,6 +67,11 @@ RestoreMarker Finished(RestoreMarker marker) {
 
 }  // namespace
 
+std::vector<KeyRange> DerivedRanges() {
+  return {storage::LogicalRange(storage::Tag::kUniqueKey, kAllSlots),
+          storage::PrefixRange(shard::RestoredDataKey()), shard::RestoredRows()};
+}
+
 absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repair) {
   FolderState folder;
   absl::StatusOr<std::optional<RestoreMarker>> marker = storage::ReadRestoreMarker(engine);
@@ -75,11 +80,16 @@ absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repa
   } else if (!repair || !absl::IsDataLoss(marker.status())) {
     return marker.status();
   }
-  std::vector<KeyRange> elements;
-  for (const storage::Tag tag : kElementTags)
-    elements.push_back(storage::LogicalRange(tag, kAllSlots));
-  GRAPHDB_ASSIGN_OR_RETURN(folder.has_elements, HasKeys(engine, elements));
-  GRAPHDB_ASSIGN_OR_RETURN(folder.node_has_run, HasKeys(engine, ForeignRanges(elements)));
+  std::vector<KeyRange> own;
+  for (const storage::Tag tag : kElementTags) own.push_back(storage::LogicalRange(tag, kAllSlots));
+  GRAPHDB_ASSIGN_OR_RETURN(folder.has_elements, HasKeys(engine, own));
+  own.push_back(storage::LogicalRange(storage::Tag::kUniqueKey, kAllSlots));
+  GRAPHDB_ASSIGN_OR_RETURN(folder.node_has_run, HasKeys(engine, ForeignRanges(own)));
+  GRAPHDB_ASSIGN_OR_RETURN(folder.has_derived, HasKeys(engine, DerivedRanges()));
+  GRAPHDB_ASSIGN_OR_RETURN(folder.derived, shard::ReadRestoredData(engine));
+  if (!folder.marker || (folder.derived && !shard::Describes(*folder.derived, *folder.marker))) {
+    folder.derived.reset();
+  }
   return folder;
 }
 

@@ -13,6 +13,7 @@
 #include "core/env/kv_engine.h"
 #include "core/migrate/restore_entries.h"
 #include "core/migrate/snapshot_reader.h"
+#include "core/shard/restored_data.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
@@ -21,13 +22,18 @@ namespace graphdb::migrate {
 struct FolderState {
   std::optional<storage::RestoreMarker> marker;
   bool has_elements = false;
-  bool node_has_run = false;  // the engine holds keys that no restore writes
+  bool has_derived = false;  // any index entries, counts or unique keys, perhaps outdated
+  std::optional<shard::RestoredData> derived;  // if they are those of the marker's graph
+  bool node_has_run = false;                   // the engine holds keys that no restore writes
 
   // Whether the engine holds a whole graph at marker->to_seq.
   bool has_base() const {
     return marker.has_value() && marker->state != storage::RestoreMarker::State::kInProgress;
   }
 };
+
+// The derived data and its record, in key order.
+std::vector<storage::KeyRange> DerivedRanges();
 
 // With `repair`, a damaged marker counts as missing.
 absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repair);

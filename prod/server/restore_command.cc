@@ -103,6 +103,16 @@ std::string UsersWarning(const RestoreOptions& options, const migrate::SnapshotH
       marker.users.empty() ? kOpen : "the folder keeps the users of the earlier files");
 }
 
+SstBulkLoad::Options LoadOptions(RestoreTarget& target, std::string folder, Phases& phases) {
+  SstBulkLoad::Options options;
+  options.folder = std::move(folder);
+  options.ingest = [&target](const auto& files) { return target.IngestFiles(files); };
+  options.on_progress = [&phases](uint64_t done, uint64_t total) {
+    phases.Count("Writing", done, total);
+  };
+  return options;
+}
+
 // `source` is the text of a snapshot or delta, which is read once from start to end.
 absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::ImportSource& source,
                                         migrate::LaterChanges* changes, Phases& phases) {
@@ -120,13 +130,8 @@ absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::Impo
           .snapshot_id = [&running] { return running->header().snapshot_id; },
       }));
 
-  SstBulkLoad::Options load_options;
-  load_options.folder = target->staging_folder();
-  load_options.ingest = [&target](const auto& files) { return target->IngestFiles(files); };
-  load_options.on_progress = [&phases](uint64_t done, uint64_t total) {
-    phases.Count("Writing", done, total);
-  };
-  SstBulkLoad load(loop, std::move(load_options));
+  SstBulkLoad load(loop, LoadOptions(*target, target->staging_folder(), phases));
+  SstBulkLoad derived_load(loop, LoadOptions(*target, target->derived_staging_folder(), phases));
 
   Restore::Options restore_options;
   restore_options.incremental = options.incremental;
@@ -136,10 +141,13 @@ absl::StatusOr<std::string> RestoreFrom(const RestoreOptions& options, env::Impo
   restore_options.on_check = [&phases](uint64_t done, uint64_t total) {
     phases.Count("Checking", done, total);
   };
+  restore_options.on_derive = [&phases](uint64_t done, uint64_t total) {
+    phases.Count("Indexing", done, total);
+  };
   absl::StatusOr<RestoreMarker> marker;
   const auto restore = std::make_shared<Restore>(
-      Restore::Ports{source, *target, load, loop, changes}, std::move(restore_options),
-      [&](absl::StatusOr<RestoreMarker> result) {
+      Restore::Ports{source, *target, load, loop, changes, &derived_load},
+      std::move(restore_options), [&](absl::StatusOr<RestoreMarker> result) {
         marker = std::move(result);
         loop.Stop();
       });

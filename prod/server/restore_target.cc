@@ -85,6 +85,7 @@ absl::Status RestoreTarget::Prepare() {
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> marker, ReadMarker(options_.data_dir));
   marker_ = marker.value_or(FolderMarker{kFolderFormat, "data", "", ""});
   GRAPHDB_RETURN_IF_ERROR(MakeEmptyFolder(staging_folder()));
+  GRAPHDB_RETURN_IF_ERROR(MakeEmptyFolder(derived_staging_folder()));
   return folder_->HasEngine() ? OpenExistingEngine() : absl::OkStatus();
 }
 

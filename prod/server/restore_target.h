@@ -44,6 +44,7 @@ class RestoreTarget final : public env::KvEngine {
 
   // An empty folder for temporary files, on the file system of the data folder.
   std::string staging_folder() const;
+  std::string derived_staging_folder() const { return staging_folder() + "/derived"; }
   // What was wrong with an engine that reads as empty because of damage; else empty.
   const std::string& damage() const { return damage_; }
   // The source and timestamp that the folder's own marker records.

@@ -4,9 +4,21 @@
 #include <vector>
 
 #include "core/base/status_macros.h"
+#include "core/cluster/node/restored_shards.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/damage.h"
 
 namespace graphdb::cluster {
+
+void PrepareRestoredData(const NodeOptions& options, env::Env& env,
+                         absl::AnyInvocable<void()> then) {
+  VerifyRestoredFiles(env, [&options, &env, then = std::move(then)]() mutable {
+    Spawn(AdoptRestoredData(options, env),
+          [&env, next = std::move(then)](const absl::Status& adopted) mutable {
+            adopted.ok() ? next() : env.process.Halt(adopted);
+          });
+  });
+}
 
 absl::Status MakeFirstState(const NodeOptions& options, StoreId store, env::KvEngine& engine,
                             raft::RecoveredLog* recovered, raft::LogBatch* batch) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -57,6 +58,12 @@ void AddDeltas(const v1::JournalRecord& record, CountMap* counts) {
   }
 }
 
+std::string EncodeCount(int64_t count) {
+  std::string value;
+  PutFixed64(&value, static_cast<uint64_t>(count));
+  return value;
+}
+
 absl::StatusOr<int64_t> ParseCount(absl::string_view value) {
   if (value.size() != sizeof(uint64_t)) return absl::DataLossError("a stored count is malformed");
   return static_cast<int64_t>(LoadFixed64(value.data()));
@@ -93,6 +100,29 @@ absl::StatusOr<std::optional<std::string>> CountRange(const env::KvReader& reade
   return std::nullopt;
 }
 
+// What one batch does to the versions of an element. Newer versions have smaller engine keys.
+struct VersionChanges {
+  const env::KvBatch::Op* newest_added = nullptr;
+  std::set<absl::string_view> removed;  // engine keys
+};
+
+absl::Status CountVersionChanges(const env::KvReader& reader, const v1::IndexState& state,
+                                 absl::string_view key, const VersionChanges& changes,
+                                 CountMap* deltas) {
+  const auto count = [&](absl::string_view value, int64_t step) -> absl::Status {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, value));
+    return tombstone ? absl::OkStatus() : CountElement(state, key, value.substr(1), step, deltas);
+  };
+  const storage::KeyRange versions = storage::PrefixRange(std::string(key));
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(versions.begin, versions.end);
+  if (it->Valid()) GRAPHDB_RETURN_IF_ERROR(count(it->value(), -1));
+  while (it->Valid() && changes.removed.contains(it->key())) it->Next();
+  GRAPHDB_RETURN_IF_ERROR(it->status());
+  const env::KvBatch::Op* const added = changes.newest_added;
+  if (added != nullptr && (!it->Valid() || added->key <= it->key())) return count(added->value, 1);
+  return it->Valid() ? count(it->value(), 1) : absl::OkStatus();
+}
+
 }  // namespace
 
 storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index) {
@@ -125,13 +155,43 @@ absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const
     GRAPHDB_ASSIGN_OR_RETURN(const int64_t stored, StoredCount(reader, key));
     if (stored + delta == 0) {
       batch->Delete(std::move(key));
-      continue;
+    } else {
+      batch->Put(std::move(key), EncodeCount(stored + delta));
     }
-    std::string value;
-    PutFixed64(&value, static_cast<uint64_t>(stored + delta));
-    batch->Put(std::move(key), std::move(value));
   }
   return absl::OkStatus();
+}
+
+void PutCounts(ShardId shard, const CountMap& counts, env::KvBatch* batch) {
+  for (const auto& [name, count] : counts) {
+    if (count != 0) batch->Put(CountKey(shard, name), EncodeCount(count));
+  }
+}
+
+absl::Status CountImportedVersions(const env::KvReader& reader, ShardId shard,
+                                   const v1::IndexState& state, env::KvBatch* batch) {
+  std::map<absl::string_view, VersionChanges> elements;
+  for (const env::KvBatch::Op& op : batch->ops()) {
+    const Tag tag = storage::TagOfKey(op.key);
+    if (tag != Tag::kNode && tag != Tag::kEdge) continue;
+    absl::string_view key;
+    Timestamp ts;
+    if (!storage::SplitVersionedKey(op.key, &key, &ts)) {
+      return absl::DataLossError("a key among the versions has no timestamp");
+    }
+    if (!storage::IsElementKey(key)) continue;
+    VersionChanges& changes = elements[key];
+    if (op.kind != env::KvBatch::Kind::kPut) {
+      if (!GRAPHDB_MUTANT("rule-X12.counts-undo")) changes.removed.insert(op.key);
+    } else if (changes.newest_added == nullptr || op.key <= changes.newest_added->key) {
+      changes.newest_added = &op;
+    }
+  }
+  CountMap deltas;
+  for (const auto& [key, changes] : elements) {
+    GRAPHDB_RETURN_IF_ERROR(CountVersionChanges(reader, state, key, changes, &deltas));
+  }
+  return AddToStoredCounts(reader, shard, deltas, batch);
 }
 
 void VoidCounts(v1::IndexState* state) {

@@ -3,7 +3,8 @@
 //
 // Invariant: the stored counts are those of the newest versions of all keys, or, while they are
 // being built, of the keys below IndexState.count_cursor. With `keeps_element_counts`, only the
-// totals of full-text indexes are being built.
+// totals of full-text indexes are being built. During an import, the newest versions are hidden
+// from reads, so the counts are of no use to them.
 //
 // Pure functions over a reader and a batch; thread-safe.
 #pragma once
@@ -35,6 +36,12 @@ absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
 storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index);
 absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const CountMap& deltas,
                                env::KvBatch* batch);
+// For a shard that has no counts yet.
+void PutCounts(ShardId shard, const CountMap& counts, env::KvBatch* batch);
+// Adjusts complete counts for the versions that `batch` adds or removes, in any order and at any
+// timestamp (rule X12). `reader` does not show the batch.
+absl::Status CountImportedVersions(const env::KvReader& reader, ShardId shard,
+                                   const v1::IndexState& state, env::KvBatch* batch);
 
 inline bool HasElementCounts(const v1::IndexState& state) {
   return state.counted() || state.keeps_element_counts();
