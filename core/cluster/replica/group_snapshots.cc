@@ -1,5 +1,6 @@
 // The snapshot side of GroupHost: sending one to a follower that is behind the
 // compacted log, staging and installing one that is sent to us (rule L6).
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,8 @@ namespace {
 
 // Named limit "copy.damaged_transfer_pause". Each attempt reads and sends the whole shard.
 constexpr Duration kPauseAfterDamagedTransfer = Duration::Seconds(30);
+// After a snapshot, its receiver needs the entries that were written meanwhile.
+constexpr Duration kCatchUpFor = Duration::Seconds(60);
 
 }  // namespace
 
@@ -54,6 +57,7 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   transfer.to = request.node;
   transfer.to_replica = request.to;
   transfer.id = next_transfer_++;
+  transfer.index = applied_.index;
   raft::EncodeMessage(request.header, &transfer.meta);
   transfer.piece_bytes = options_.tuning.snapshot_piece_bytes;
   if (link_.has_cluster_key()) {
@@ -77,7 +81,7 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
           const auto ended = senders_.find(node);
           if (ended != senders_.end() && ended->second->transfer().id == id) senders_.erase(ended);
           if (!running()) return;
-          transfer_ended_ = env_.clock.Monotonic();
+          if (installed) transfer_ended_ = env_.clock.Monotonic();
           raft_->Tick(env_.clock.Monotonic());
           raft_->ReportSnapshot(replica, installed);
           Pump();
@@ -86,6 +90,15 @@ void GroupHost::StartSnapshot(raft::SnapshotRequest request) {
   SnapshotSender* started = sender.get();
   senders_[node] = std::move(sender);
   started->Start();
+}
+
+// A transfer that waits for its turn begins again every few seconds, so it holds back little.
+LogIndex GroupHost::UnneededByTransfers() const {
+  const bool catching_up =
+      transfer_ended_.has_value() && env_.clock.Monotonic() - *transfer_ended_ < kCatchUpFor;
+  LogIndex through = catching_up ? raft_->FollowersHave() : applied_.index;
+  for (const auto& [node, sender] : senders_) through = std::min(through, sender->transfer().index);
+  return through;
 }
 
 void GroupHost::AddTransfers(v1::NodeStatus* status) const {
@@ -114,7 +127,14 @@ void RefuseSnapshot(PeerLink& link, NodeId from, const v1::SnapshotPiece& piece)
 
 }  // namespace
 
-void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
+void GroupHost::DeclineSnapshot(NodeId from, const v1::SnapshotPiece& piece) {
+  const std::shared_ptr<SnapshotStage> stage = stage_;
+  if (stage == nullptr || stage->id() != piece.snapshot())
+    return RefuseSnapshot(link_, from, piece);
+  stage->GiveUp(absl::CancelledError("another shard has the turn"));
+}
+
+void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece, bool compresses) {
   if (raft_ == nullptr || halted_ || piece.to_replica() != self_.value()) return;
   if (stage_ != nullptr && stage_->id() == piece.snapshot()) {
     stage_->OnPiece(piece);
@@ -145,14 +165,15 @@ void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
       env_, link_, from, piece, [this, from, transfer](absl::StatusOr<StagedSnapshot> staged) {
         OnStaged(from, transfer, std::move(staged));
       });
-  stage_->Start();
+  stage_->Start(compresses);
 }
 
 void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged) {
   if (halted_ || stage_ == nullptr || stage_->id() != transfer) return;  // superseded
   if (!staged.ok()) {
     env_.log.Log(
-        env::LogLevel::kWarning, "cluster",
+        absl::IsCancelled(staged.status()) ? env::LogLevel::kDebug : env::LogLevel::kWarning,
+        "cluster",
         absl::StrCat(GroupText(group_), ": a snapshot from ", options_.peers[from.value()].name,
                      " was not staged: ", absl::string_view(staged.status().message())));
     stage_.reset();

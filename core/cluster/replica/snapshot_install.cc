@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/env/workers.h"
@@ -26,6 +25,7 @@ SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot st
       step_bytes_(tuning.install_step_bytes),
       done_(std::move(done)),
       reader_(env_.disk, staged_),
+      pairs_(staged_),
       load_(tuning.ingests_snapshots && staged_.bytes > step_bytes_ ? env.kv.NewLoad() : nullptr) {}
 
 SnapshotInstall::~SnapshotInstall() { env_.scheduler.Cancel(timer_); }
@@ -65,7 +65,7 @@ Task<absl::Status> SnapshotInstall::Load() {
   while (!reader_.done()) {
     const absl::StatusOr<std::string> bytes = reader_.Next(step_bytes_);
     if (!bytes.ok()) co_return bytes.status();
-    buffer_.append(*bytes);
+    pairs_.Append(*bytes);
     auto step = env::OnWorker(env_.workers, env::Workers::Lane::kBackground, "snapshot.load",
                               [this, last = reader_.done()] { return LoadBuffered(last); });
     const absl::Status loaded = co_await step;
@@ -87,17 +87,15 @@ Task<absl::Status> SnapshotInstall::Load() {
 
 absl::Status SnapshotInstall::LoadBuffered(bool last) {
   const std::string applied_key = AppliedRecordKey(group_);
-  ByteReader in(buffer_);
-  size_t used = 0;
-  absl::string_view key, value;
-  while (TakeStagedPair(&in, &key, &value)) {
-    used = buffer_.size() - in.rest().size();
+  const auto add = [&](absl::string_view key, absl::string_view value) -> absl::Status {
     for (; range_ < ranges_.size() && key >= ranges_[range_].end; ++range_) {
       GRAPHDB_RETURN_IF_ERROR(load_->EndRun());
     }
-    if (key != applied_key) GRAPHDB_RETURN_IF_ERROR(load_->Add(key, value));
-  }
-  buffer_.erase(0, used);
+    return key == applied_key ? absl::OkStatus() : load_->Add(key, value);
+  };
+  do {
+    GRAPHDB_RETURN_IF_ERROR(pairs_.Take(add));
+  } while (pairs_.has_frame());
   return last ? load_->EndRun() : absl::OkStatus();
 }
 
@@ -107,18 +105,9 @@ void SnapshotInstall::Step() {
     return;
   }
   env::KvBatch batch;
-  absl::Status status;
-  if (!reader_.done()) {
-    const absl::StatusOr<std::string> bytes = reader_.Next(step_bytes_);
-    if (bytes.ok()) {
-      buffer_.append(*bytes);
-      IngestBuffered(&batch);
-    } else {
-      status = bytes.status();
-    }
-  }
-  const bool last = reader_.done();
-  if (status.ok() && last && !buffer_.empty()) {
+  absl::Status status = FillBatch(&batch);
+  const bool last = reader_.done() && !pairs_.has_frame();
+  if (status.ok() && last && !pairs_.empty()) {
     status = absl::DataLossError(absl::StrCat("file ", staged_.file, " ends within a record"));
   }
   if (status.ok() && last) PutApplied(&batch, group_, applied_);
@@ -134,16 +123,16 @@ void SnapshotInstall::Step() {
   }
 }
 
-void SnapshotInstall::IngestBuffered(env::KvBatch* batch) {
-  ByteReader in(buffer_);
-  size_t used = 0;
-  absl::string_view key, value;
-  while (TakeStagedPair(&in, &key, &value)) {
-    used = buffer_.size() - in.rest().size();
-    if (key == AppliedRecordKey(group_)) continue;
-    batch->Put(std::string(key), std::string(value));
+absl::Status SnapshotInstall::FillBatch(env::KvBatch* batch) {
+  if (!reader_.done() && !pairs_.has_frame()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, reader_.Next(step_bytes_));
+    pairs_.Append(bytes);
   }
-  buffer_.erase(0, used);
+  const std::string applied_key = AppliedRecordKey(group_);
+  return pairs_.Take([&](absl::string_view key, absl::string_view value) {
+    if (key != applied_key) batch->Put(std::string(key), std::string(value));
+    return absl::OkStatus();
+  });
 }
 
 void SnapshotInstall::Finish(absl::Status status) {

@@ -40,11 +40,11 @@ class SnapshotInstall {
 
  private:
   void Step();
-  // Takes whole key-value pairs off the front of buffer_.
-  void IngestBuffered(env::KvBatch* batch);
+  // Adds the pairs of one read, or of one frame.
+  absl::Status FillBatch(env::KvBatch* batch);
   Task<absl::Status> Load();
   Completion<absl::Status> Flush();
-  // On a worker. Takes whole pairs off the front of buffer_.
+  // On a worker. Takes all whole pairs that have been read.
   absl::Status LoadBuffered(bool last);
   void Finish(absl::Status status);
 
@@ -56,7 +56,7 @@ class SnapshotInstall {
   const uint64_t step_bytes_;  // ingested at once
   Done done_;
   StagedReader reader_;
-  std::string buffer_;
+  StagedPairs pairs_;
   std::unique_ptr<env::SortedLoad> load_;
   size_t range_ = 0;  // of the last key in the load
   env::TimerId timer_ = env::kNoTimer;

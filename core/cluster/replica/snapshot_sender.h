@@ -44,6 +44,7 @@ struct SnapshotTransfer {
   ReplicaId to_replica;
   uint64_t id = 0;         // drawn; names the transfer in pieces and acks
   std::string meta;        // an encoded raft snapshot message
+  LogIndex index;          // that `meta` names
   size_t piece_bytes = 0;  // about
   // Since cluster version 4: pieces are read and compressed on a worker, and a transfer that has
   // begun outlasts a longer loss of the connection.

@@ -32,7 +32,8 @@ SnapshotStage::SnapshotStage(env::Env& env, PeerLink& link, NodeId from,
   held_ = first;
 }
 
-void SnapshotStage::Start() {
+void SnapshotStage::Start(bool compresses) {
+  staged_.compressed = compresses && !held_->compressed().empty();
   env_.disk.Create(staged_.file, 0,
                    [self = shared_from_this(), this](absl::StatusOr<env::FileId> file) {
                      if (file.ok()) file_ = *file;
@@ -46,12 +47,12 @@ void SnapshotStage::Start() {
 
 void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
   const bool receives = phase_ == Phase::kIdle || phase_ == Phase::kWriting;
-  if (receives && !piece.compressed().empty() && piece.offset() > staged_.bytes &&
+  if (receives && !piece.compressed().empty() && piece.offset() > received_ &&
       early_.size() < kEarlyPiecesMax) {
     early_.emplace(piece.offset(), piece);
   }
   if (phase_ == Phase::kCreating || phase_ == Phase::kWriting || phase_ == Phase::kFailed) return;
-  if (phase_ == Phase::kIdle && piece.offset() == staged_.bytes) {
+  if (phase_ == Phase::kIdle && piece.offset() == received_) {
     WritePiece(piece);
     return;
   }
@@ -64,15 +65,23 @@ void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
   const bool pipelined = !piece.compressed().empty();
   std::optional<std::string> data = pipelined ? DecompressPiece(piece.compressed()) : piece.data();
   const uint32_t crc = piece.crc32c();
-  if (!data.has_value() || Crc32c(*data, staged_.crc32c) != crc) {
+  if (!data.has_value() || Crc32c(*data, received_crc_) != crc) {
     Fail(absl::DataLossError("a snapshot piece with a wrong checksum"));
     return;
   }
   const bool last = piece.last();
+  const uint64_t received = received_ + data->size();
+  if (staged_.compressed && !data->empty()) {
+    const std::string plain = std::exchange(*data, {});
+    PutStagedFrame(&*data, pipelined ? piece.compressed() : CompressPiece(plain));
+  }
   const uint64_t bytes = staged_.bytes + data->size();
-  auto done = [self = shared_from_this(), this, crc, last, bytes, pipelined](absl::Status status) {
+  const uint32_t file_crc = staged_.compressed ? Crc32c(*data, staged_.crc32c) : crc;
+  auto done = [=, self = shared_from_this(), this](absl::Status status) {
     if (!GoesOn(std::move(status))) return;
-    staged_.crc32c = crc;
+    received_ = received;
+    received_crc_ = crc;
+    staged_.crc32c = file_crc;
     staged_.bytes = bytes;
     phase_ = last ? Phase::kSealing : Phase::kIdle;
     Ack(false, false);
@@ -80,8 +89,8 @@ void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
       Seal();
       return;
     }
-    early_.erase(early_.begin(), early_.lower_bound(bytes));
-    if (const auto next = early_.extract(bytes)) return WritePiece(next.mapped());
+    early_.erase(early_.begin(), early_.lower_bound(received));
+    if (const auto next = early_.extract(received)) return WritePiece(next.mapped());
     silence_ = env_.scheduler.After(
         pipelined ? kPipelinedSilenceMax : kSilenceMax, "snapshot.silence",
         [self, this] { GiveUp(absl::DeadlineExceededError("no more of it has come")); });
@@ -149,7 +158,7 @@ void SnapshotStage::Ack(bool installed, bool refused) {
   v1::SnapshotAck* ack = message.mutable_snapshot_ack();
   ack->set_group(group_);
   ack->set_snapshot(id_);
-  ack->set_offset(staged_.bytes);
+  ack->set_offset(received_);
   ack->set_installed(installed);
   ack->set_refused(refused);
   link_.Send(from_, std::move(message));

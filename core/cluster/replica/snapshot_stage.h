@@ -9,7 +9,7 @@
 //   1. Pieces are written in order, one at a time. Compressed pieces that come
 //      early wait; any other piece is answered with what has been received.
 //   2. A staged snapshot handed over has been read back from the disk with the
-//      checksum the sender computed.
+//      checksum of what was written. Each piece had the sender's checksum.
 //   3. One that fails or is given up leaves no file, and none open: an open
 //      one would keep its space without a name.
 //
@@ -37,7 +37,8 @@ class SnapshotStage : public std::enable_shared_from_this<SnapshotStage> {
   SnapshotStage(env::Env& env, PeerLink& link, NodeId from, const v1::SnapshotPiece& first,
                 Done done);
 
-  void Start();
+  // With `compresses`, compressed pieces are stored as they are.
+  void Start(bool compresses = false);
   uint64_t id() const { return id_; }
   void OnPiece(const v1::SnapshotPiece& piece);
   // Ends it with `why`, once the disk has answered what it was asked.
@@ -65,7 +66,9 @@ class SnapshotStage : public std::enable_shared_from_this<SnapshotStage> {
   const uint64_t id_;
   Done done_;
   StagedSnapshot staged_;
-  std::optional<env::FileId> file_;     // while it is open
+  uint64_t received_ = 0;            // of the stream, which is the file unless that is compressed
+  uint32_t received_crc_ = 0;        // likewise
+  std::optional<env::FileId> file_;  // while it is open
   std::optional<StagedReader> reader_;  // while it is verified
   Phase phase_ = Phase::kCreating;
   absl::Status given_up_;  // OK: it isn't

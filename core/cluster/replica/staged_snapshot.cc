@@ -1,6 +1,7 @@
 #include "core/cluster/replica/staged_snapshot.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -10,11 +11,13 @@
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/cluster/replica/piece_codec.h"
 
 namespace graphdb::cluster {
 namespace {
 
-constexpr uint8_t kManifestFormat = 1;
+constexpr uint8_t kPlainFormat = 1;
+constexpr uint8_t kCompressedFormat = 2;
 constexpr Threshold kReadBytes{"snapshot-read-bytes", 1u << 20};
 
 }  // namespace
@@ -28,9 +31,11 @@ bool TakeStagedPair(ByteReader* in, absl::string_view* key, absl::string_view* v
   return in->Bytes(key) && in->Bytes(value);
 }
 
+void PutStagedFrame(std::string* file, absl::string_view frame) { PutBytes(file, frame); }
+
 std::string EncodeManifest(const StagedSnapshot& staged) {
   std::string out;
-  out.push_back(static_cast<char>(kManifestFormat));
+  out.push_back(static_cast<char>(staged.compressed ? kCompressedFormat : kPlainFormat));
   PutBytes(&out, staged.file);
   PutFixed64(&out, staged.bytes);
   PutFixed32(&out, staged.crc32c);
@@ -43,9 +48,10 @@ absl::StatusOr<StagedSnapshot> DecodeManifest(absl::string_view bytes) {
   StagedSnapshot staged;
   uint8_t format = 0;
   absl::string_view file, meta;
-  if (!in.Fixed8(&format) || format != kManifestFormat) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "snapshot manifest of format ", +format, ", this program reads format ", +kManifestFormat));
+  if (!in.Fixed8(&format) || format < kPlainFormat || format > kCompressedFormat) {
+    return absl::FailedPreconditionError(absl::StrCat("snapshot manifest of format ", +format,
+                                                      ", this program reads formats up to ",
+                                                      +kCompressedFormat));
   }
   if (!in.Bytes(&file) || !in.Fixed64(&staged.bytes) || !in.Fixed32(&staged.crc32c) ||
       !in.Bytes(&meta) || !in.empty()) {
@@ -53,6 +59,7 @@ absl::StatusOr<StagedSnapshot> DecodeManifest(absl::string_view bytes) {
   }
   staged.file = std::string(file);
   staged.meta = std::string(meta);
+  staged.compressed = format == kCompressedFormat;
   return staged;
 }
 
@@ -73,6 +80,35 @@ absl::StatusOr<std::string> StagedReader::Next(uint64_t bytes_max) {
                         staged_.file, offset_, crc_, staged_.bytes, staged_.crc32c));
   }
   return bytes;
+}
+
+void StagedPairs::Append(absl::string_view bytes) {
+  (staged_.compressed ? frames_ : pairs_).append(bytes.data(), bytes.size());
+}
+
+bool StagedPairs::has_frame() const {
+  absl::string_view frame;
+  return ByteReader(frames_).Bytes(&frame);
+}
+
+absl::Status StagedPairs::Take(Visit visit) {
+  ByteReader frames(frames_);
+  if (absl::string_view frame; frames.Bytes(&frame)) {
+    const std::optional<std::string> data = DecompressPiece(frame);
+    if (!data.has_value()) {
+      return absl::DataLossError(absl::StrCat("file ", staged_.file, " has a damaged frame"));
+    }
+    pairs_.append(*data);
+    frames_.erase(0, frames_.size() - frames.rest().size());
+  }
+  ByteReader in(pairs_);
+  size_t used = 0;
+  for (absl::string_view key, value; TakeStagedPair(&in, &key, &value);) {
+    used = pairs_.size() - in.rest().size();
+    GRAPHDB_RETURN_IF_ERROR(visit(key, value));
+  }
+  pairs_.erase(0, used);
+  return absl::OkStatus();
 }
 
 absl::Status VerifyStaged(env::Disk& disk, const StagedSnapshot& staged) {

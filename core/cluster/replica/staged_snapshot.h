@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/coding.h"
@@ -25,13 +26,17 @@ struct StagedSnapshot {
   std::string file;
   uint64_t bytes = 0;
   uint32_t crc32c = 0;
-  std::string meta;  // encoded raft snapshot message
+  std::string meta;         // encoded raft snapshot message
+  bool compressed = false;  // the file is a sequence of frames, which hold the pairs
 };
 
 // A staged file holds every key of the group with its value, in the order of keys.
 void PutStagedPair(std::string* file, absl::string_view key, absl::string_view value);
 // Takes one off the front; false where the bytes end before it does.
 bool TakeStagedPair(ByteReader* in, absl::string_view* key, absl::string_view* value);
+
+// Appends a result of CompressPiece to a compressed file.
+void PutStagedFrame(std::string* file, absl::string_view frame);
 
 std::string EncodeManifest(const StagedSnapshot& staged);
 absl::StatusOr<StagedSnapshot> DecodeManifest(absl::string_view bytes);
@@ -52,6 +57,28 @@ class StagedReader {
   const StagedSnapshot& staged_;
   uint64_t offset_ = 0;
   uint32_t crc_ = 0;  // of the file up to offset_
+};
+
+// Turns the bytes of a staged file into its pairs. It may be used on any thread, one at a time.
+class StagedPairs {
+ public:
+  using Visit = absl::FunctionRef<absl::Status(absl::string_view key, absl::string_view value)>;
+
+  // `staged` outlives it.
+  explicit StagedPairs(const StagedSnapshot& staged) : staged_(staged) {}
+
+  void Append(absl::string_view bytes);
+  // Whether Take has a frame to work on without further bytes.
+  bool has_frame() const;
+  // Visits the whole pairs that it has, after decompressing at most one frame. kDataLoss.
+  absl::Status Take(Visit visit);
+  // False if the bytes so far end within a frame or a pair.
+  bool empty() const { return frames_.empty() && pairs_.empty(); }
+
+ private:
+  const StagedSnapshot& staged_;
+  std::string frames_;
+  std::string pairs_;
 };
 
 // Reads the whole file, which takes long: while a node starts. kDataLoss.

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/crc32c.h"
 #include "core/cluster/replica/applied_record.h"
+#include "core/cluster/replica/piece_codec.h"
 #include "core/graph/codec.h"
 #include "core/raft/log/memory_disk_testing.h"
 #include "core/storage/keys.h"
@@ -81,6 +82,35 @@ TEST(StagedSnapshotTest, ManifestRoundTripsAndRefusesTruncation) {
   for (size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(DecodeManifest(bytes.substr(0, size)).ok()) << size << " bytes";
   }
+}
+
+TEST(StagedSnapshotTest, ACompressedFileYieldsItsPairsHoweverItIsRead) {
+  StagedSnapshot staged{"stage-00001-00", 42, 7, "meta", /*compressed=*/true};
+  EXPECT_EQ(EncodeManifest(staged)[0], 2);
+  EXPECT_TRUE(DecodeManifest(EncodeManifest(staged))->compressed);
+  std::string plain;
+  for (const char* key : {"a", "b", "c"}) PutStagedPair(&plain, key, std::string(500, *key));
+  std::string file;
+  PutStagedFrame(&file, CompressPiece(plain.substr(0, 700)));
+  PutStagedFrame(&file, CompressPiece(plain.substr(700)));
+  std::string found;
+  const auto add = [&found](absl::string_view key, absl::string_view value) {
+    PutStagedPair(&found, key, value);
+    return absl::OkStatus();
+  };
+  for (size_t step = 1; step <= file.size(); ++step) {
+    StagedPairs pairs(staged);
+    found.clear();
+    for (size_t at = 0; at < file.size(); at += step) {
+      pairs.Append(absl::string_view(file).substr(at, step));
+      while (pairs.has_frame()) ASSERT_TRUE(pairs.Take(add).ok());
+    }
+    EXPECT_TRUE(pairs.empty()) << step;
+    EXPECT_EQ(found, plain) << step;
+  }
+  StagedPairs damaged(staged);
+  damaged.Append("\3bad");
+  EXPECT_TRUE(absl::IsDataLoss(damaged.Take(add)));
 }
 
 TEST(AppliedRecordTest, RoundTripsAndRefusesDamage) {
