@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/conflict_text.h"
+#include "core/shard/imported_keys.h"
 #include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
@@ -74,7 +75,10 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   GRAPHDB_RETURN_IF_ERROR(DropFilterIntents(reader_, shard_, result_->resolved, batch_));
   if (!state_.has_indexes()) return absl::OkStatus();
   Origin origin = Origin::kClient;
-  if (kind == Body::kControl) origin = Origin::kCopy;
+  if (kind == Body::kControl) {
+    const bool keeps_counts = state_.indexes().counted() && ExtendsCopy(state_, *batch_);
+    origin = keeps_counts ? Origin::kDelta : Origin::kCopy;
+  }
   if (kind == Body::kCollect) origin = Origin::kCollector;
   const DeriveContext context{reader_, nodes_, shard_, origin, additions_, HasKeysVersion()};
   GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive(context, state_.mutable_indexes(), batch_));

@@ -111,6 +111,7 @@ class Applier {
   absl::Status Control(const v1::ShardControl& control);
   absl::StatusOr<bool> RunControl(const v1::ShardControl& control);
   absl::StatusOr<bool> ChangeHolds(const v1::ShardControl& control);
+  absl::StatusOr<bool> WriteImportedKeys(const v1::ImportKeys& request);
   bool SetWriteFence(const v1::WriteFence& wanted);
   // Sets the verdict if a fence, an import or a live migration stops client writes.
   bool RefusesWrites(Timestamp start_ts);

@@ -9,6 +9,7 @@
 #include "core/shard/applier.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
+#include "core/shard/imported_keys.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/live_digest.h"
@@ -21,10 +22,18 @@ namespace graphdb::shard {
 absl::Status Applier::Control(const v1::ShardControl& control) {
   if (control.action_case() == v1::ShardControl::ACTION_NOT_SET) return absl::OkStatus();
   const auto key_sets = state_.indexes().key_generations();
+  const bool imported = state_.import().copying();
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
-  // Copied versions arrive without their unique keys (rule X7).
+  // Copied versions arrive without their unique keys (rules X7 and X12).
   const bool copies = state_.import().copying() || state_.live().role().mode() == v1::LIVE_FOLLOWER;
-  if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_key_generations();
+  if (ExtendsCopy(state_, *batch_)) {
+    if (!key_sets.empty()) ListImportedNodes(shard_, batch_);
+  } else if (copies && state_.has_indexes()) {
+    state_.mutable_indexes()->clear_key_generations();
+  }
+  if (imported && !state_.import().copying()) {
+    GRAPHDB_RETURN_IF_ERROR(ForgetImportedNodes(reader_, shard_, batch_));
+  }
   const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
   if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteCollectDue(Timestamp(1));
   result_->control_refused = !accepted;
@@ -48,6 +57,11 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return import.AddVersions(control.import_versions());
     case v1::ShardControl::kUndoImport:
       return import.Undo(control.undo_import(), &result_->undo_after);
+    case v1::ShardControl::kListKeyChanges:
+      result_->list_key_changes = control.list_key_changes();
+      return true;
+    case v1::ShardControl::kImportKeys:
+      return WriteImportedKeys(control.import_keys());
     case v1::ShardControl::kLiveRole:
       return live.SetRole(control.live_role());
     case v1::ShardControl::kApplyCopy:
@@ -105,6 +119,19 @@ absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
   log->set_clock_ms(std::max(log->clock_ms(), control.advance_hold_clock()));
   holds.Store(log, batch_);
   return accepted;
+}
+
+// A key that is deleted and then created has one timestamp for both. No read has seen the
+// tombstone, because the shard is sealed.
+absl::StatusOr<bool> Applier::WriteImportedKeys(const v1::ImportKeys& request) {
+  GRAPHDB_ASSIGN_OR_RETURN(auto writes, PlanKeyWrites(reader_, state_, request));
+  if (!writes.has_value()) return false;
+  for (const v1::KeyChange* const change : writes->changes) {
+    PutWrite(change->key(), Timestamp(request.timestamp()), !request.taken(),
+             EncodeHolder(ElementId(change->node())));
+  }
+  result_->duplicate_key_sets = std::move(writes->duplicate_sets);
+  return true;
 }
 
 bool Applier::SetWriteFence(const v1::WriteFence& wanted) {

@@ -44,6 +44,9 @@ inline constexpr uint32_t kLookupClusterVersion = 10;
 inline constexpr uint32_t kAnalyzersClusterVersion = 10;
 // Lets explicit transactions reserve data and move to a later timestamp.
 inline constexpr uint32_t kTurnsClusterVersion = 10;
+// Lets an import that extends a copy keep the counts and the unique keys, and a member stage Raft
+// snapshots compressed.
+inline constexpr uint32_t kDeltaClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs

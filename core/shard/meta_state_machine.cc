@@ -7,10 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/graph/schema_proto.h"
 #include "core/shard/meta_members.h"
 #include "core/shard/meta_past.h"
 #include "core/shard/records.h"
+#include "core/shard/restored_data.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/slots.h"
 
@@ -53,16 +53,9 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   if (found.has_copy()) *state->mutable_copy() = found.copy();
   if (found.has_users()) *state->mutable_users() = found.users();
   if (found.has_history()) *state->mutable_history() = found.history();
-  for (const v1::IndexDefinition& definition : found.indexes().indexes()) {
-    if (definition.name().empty()) continue;  // it only marks the list
-    v1::Schema* const schema = state->mutable_schema();
-    schema->set_revision(1);
-    if (graph::IsConstraint(definition)) schema->set_enforced_since(1);
-    v1::SchemaIndex* const index = schema->add_indexes();
-    *index->mutable_definition() = definition;
-    index->set_phase(v1::INDEX_REBUILDING);
-    index->set_created(1);
-  }
+  v1::Schema schema = state->schema();  // a restored founder has stored its key sets
+  AddFoundingIndexes(found.indexes(), &schema);
+  if (schema.revision() != 0) *state->mutable_schema() = std::move(schema);
 }
 
 void ApplyAllocate(const v1::AllocateIds& allocate, v1::MetaStateView* state,

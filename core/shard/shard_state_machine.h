@@ -72,6 +72,8 @@ struct ApplyResult {
   std::string undo_after;                   // control: as in ShardControlReply
   // Control: the leader adds this page to its reply.
   std::optional<v1::ListRetries> list_retries;
+  std::optional<v1::ListKeyChanges> list_key_changes;  // likewise
+  std::vector<uint64_t> duplicate_key_sets;            // control: as in ShardControlReply
 };
 
 class ShardStateMachine {

@@ -65,8 +65,9 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
   for (const std::string& key : read.keys) {
     if (bytes >= options.bytes_max || (options.shortest && out->keys_read() > 0)) break;
     const bool is_node = storage::TagOfKey(key) == storage::Tag::kNode;
+    const Timestamp at = storage::IsUniqueKey(key) ? read.unique_keys_ts.value_or(ts) : ts;
     GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* version,
-                             (is_node ? nodes : others).At(key, ts));
+                             (is_node ? nodes : others).At(key, at));
     if (IsVoid(read, key)) version = &blank;
     out->set_keys_read(out->keys_read() + 1);
     if (version->tombstone) continue;
@@ -123,6 +124,7 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
   }
   // The journal lacks the versions that this side received as the follower of a migration.
   if (read.counts.empty() || ts.value() < state->live().serves_from()) return absl::OkStatus();
+  if (state->import().copying()) return absl::OkStatus();  // they include the hidden versions
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> counts,
                            CountsAt(reader, options.shard, state->indexes(), read.counts, ts));
   for (const uint64_t count : counts) out->add_counts(count);

@@ -39,6 +39,9 @@ struct StoredRead {
   std::optional<v1::ImageRead> image;
   std::vector<uint64_t> void_sets;   // the unique keys of these generations are answered as blank
   std::vector<std::string> holders;  // further nodes, for ReadResponse.packed_holders
+  // During an import, elements are read at a timestamp of the source, which may be below those of
+  // their unique keys. The keys are then read at this one.
+  std::optional<Timestamp> unique_keys_ts;
 };
 
 struct ReadOptions {

@@ -109,6 +109,7 @@ struct Server::Impl {
   std::thread signals;
   std::optional<bool> has_users;
   bool serving = false;
+  bool awaited_shards = false;
   bool draining = false;
 };
 
@@ -301,10 +302,14 @@ absl::Status Server::Impl::StartNode() {
 void Server::Impl::WatchReadiness() {
   const bool now = node->ready() && !draining;
   service->SetServing(now && node->WhyNotReady().empty());
-  if (now != serving) {
-    serving = now;
-    if (now) SettleDamageNote(config);
-    log.Log(env::LogLevel::kInfo, "server", now ? "ready" : "not ready");
+  const bool awaits_shards = now && !node->shards_serve();
+  if (awaits_shards && !std::exchange(awaited_shards, true)) {
+    log.Log(env::LogLevel::kInfo, "server", "waiting for the replicas of the shards to arrive");
+  }
+  if ((now && !awaits_shards) != serving) {
+    serving = !serving;
+    if (serving) SettleDamageNote(config);
+    log.Log(env::LogLevel::kInfo, "server", serving ? "ready" : "not ready");
   }
   if (now && has_users != node->has_users()) {
     has_users = node->has_users();

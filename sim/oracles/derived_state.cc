@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/node/node.h"
+#include "core/raft/group.h"
 #include "core/shard/timestamp_oracle.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/leader/shard_leader.h"
@@ -62,6 +63,20 @@ MaybeViolation CheckLeaks(const cluster::WorkStats& work, const cluster::MemoryV
   if (auto v = CheckAtMost("attempts kept alive", memory.transactions, memory.kept_alive)) return v;
   if (auto v = CheckAtMost("turns", memory.transactions, memory.turns)) return v;
   return CheckAtMost("waiters for a turn", memory.transactions, work.waiting_for_turn);
+}
+
+// Rule H2: the leader of a shard that has never had a majority of its replicas refuses requests.
+MaybeViolation CheckNotReadyYet(const cluster::Node& node, const v1::MetaStateView& meta,
+                                const cluster::GroupView& led) {
+  const int shard = led.group.value();
+  if (meta.formed() || shard >= meta.topology().shards_size()) return std::nullopt;
+  const int voters = std::max(static_cast<int>(led.raft->config().voters.size()),
+                              meta.replicas(shard).voters_size());
+  if (2 * voters > meta.topology().shards(shard).nodes_size() || !node.WhyNotReady().empty()) {
+    return std::nullopt;
+  }
+  return Mismatch("health", GroupName(led.group) + " refuses requests", "a node that is not ready",
+                  "a ready one", {.groups = {led.group}});
 }
 
 }  // namespace
@@ -156,6 +171,7 @@ void DerivedState::Impl::OnBatch(NodeId id, ShardId group, LogIndex index,
                                    ? marks_.OnEntry(before, batch)
                                    : holds_.OnEntry(group, before, batch, world_.now());
     if (!violation && group != kMetaGroup) violation = CheckJournalTrim(group, before, batch);
+    if (!violation && group != kMetaGroup) violation = CheckImportKeeps(group, before, batch);
     if (violation) violation->clue.index = index;
     Report(id, std::move(violation));
   }
@@ -273,6 +289,7 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
       return void(watched.leaders.erase(view.group));
     const txn::LeaderMemory kept = view.serving->memory();
     Leader& leader = watched.leaders[view.group];
+    Report(id, CheckNotReadyYet(node, memory.meta, view));
     Report(id, CheckAtMost("queued reads and writes", view.unanswered, kept.queued));
     if (!all) CheckLeases(id, view.group, kept, leader);
     for (const auto& [name, part] : kept.vectors) {

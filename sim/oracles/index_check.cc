@@ -17,6 +17,7 @@
 #include "core/graph/property_type.h"
 #include "core/graph/schema_proto.h"
 #include "core/graph/text/postings.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/meta_state_machine.h"
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
@@ -321,6 +322,33 @@ MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards) {
   if (!faults.ok()) return Violation{"indexes", std::string(faults.status().message())};
   if (faults->empty()) return CheckUniqueKeys(engine, shards);
   return faults->front().violation;
+}
+
+MaybeViolation CheckImportKeeps(ShardId shard, const env::KvReader& before,
+                                const env::KvBatch& batch) {
+  const std::string state_key = shard::StateKey(shard);
+  const std::string* stored = nullptr;
+  bool has_versions = false;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.key == state_key) stored = &op.value;
+    const Tag tag = storage::TagOfKey(op.key);
+    if (tag != Tag::kNode && tag != Tag::kEdge) continue;
+    if (op.kind == env::KvBatch::Kind::kDeleteRange) return std::nullopt;
+    has_versions = true;
+  }
+  if (stored == nullptr) return std::nullopt;
+  const auto state = RecordOrEmpty<v1::ShardStateRecord>(*stored);
+  if (!state.import().copying() || state.import().visible_through() == 0) return std::nullopt;
+  const v1::ShardStateRecord old = StoredState(before, shard);
+  if (old.cluster_version() < shard::kDeltaClusterVersion) return std::nullopt;
+  const bool loses_counts = has_versions && old.indexes().counted() && !state.indexes().counted();
+  const bool loses_keys =
+      old.indexes().schema_revision() == state.indexes().schema_revision() &&
+      !absl::c_equal(old.indexes().key_generations(), state.indexes().key_generations());
+  if (!loses_counts && !loses_keys) return std::nullopt;
+  return Mismatch("indexes", absl::StrCat(GroupName(shard), " during an import"),
+                  loses_counts ? "its counts" : "its unique keys", "that they are void",
+                  {.groups = {shard}});
 }
 
 MaybeViolation CheckJournalTrim(ShardId shard, const env::KvReader& before,

@@ -38,6 +38,11 @@ absl::StatusOr<std::vector<IndexFault>> FindIndexFaults(const env::KvReader& eng
 // The first of the faults, or else what the oracle `unique-keys` finds.
 MaybeViolation CheckIndexes(const env::KvReader& engine, uint32_t shards);
 
+// Checks one entry of a shard: from cluster version 10, an import that extends an earlier copy
+// must keep the counts and the unique keys.
+MaybeViolation CheckImportKeeps(ShardId shard, const env::KvReader& before,
+                                const env::KvBatch& batch);
+
 // Checks one entry of a shard: the journal must not claim to have the commits that it drops.
 MaybeViolation CheckJournalTrim(ShardId shard, const env::KvReader& before,
                                 const env::KvBatch& batch);

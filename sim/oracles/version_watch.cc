@@ -23,11 +23,16 @@ MaybeViolation VersionWatch::OnSwitchOfMeta(uint32_t version) const {
 MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
                                          const DecisionView& decision) {
   if (decision.member) members_.insert(*decision.member);
+  restored_ = restored_ || (decision.founds && decision.founded_bound != Timestamp());
   if (decision.version == 0) return std::nullopt;
   Group& seen = groups_[group];
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice
+  // The shards of a restored founder begin with their indexes (rule M8).
+  const bool begins_with_indexes = restored_ && group != kMetaGroup &&
+                                   seen.version == shard::kFirstClusterVersion &&
+                                   decision.version == shard::kIndexClusterVersion + 1;
   // A cluster may be founded at any version.
-  if (decision.version != seen.version + 1 && !decision.founds) {
+  if (decision.version != seen.version + 1 && !decision.founds && !begins_with_indexes) {
     return Mismatch("version", GroupName(group) + " switches to its next version", seen.version + 1,
                     decision.version, {.groups = {group}});
   }

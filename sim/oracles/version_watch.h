@@ -49,6 +49,7 @@ class VersionWatch {
   const World& world_;
   std::map<ShardId, Group> groups_;  // that have switched
   std::set<NodeId> members_;
+  bool restored_ = false;
   // Of meta's last leader, and how far its log has been looked at.
   std::map<Term, LogIndex> judged_;  // proposals of meta's leader of each term, through here
 };

@@ -68,6 +68,7 @@ struct Field {
 };
 
 constexpr Field<bool> kFlags[] = {{"start_unfinished", &MigrationPlan::start_unfinished},
+                                  {"restore_derives", &MigrationPlan::restore_derives},
                                   {"buggify", &MigrationPlan::buggify},
                                   {"inspect", &MigrationPlan::inspect},
                                   {"abandon_commands", &MigrationPlan::abandon_commands},

@@ -85,6 +85,7 @@ struct MigrationPlan {
   uint32_t batch = 512;                   // elements of a batch; pieces and steps are as small
   std::vector<uint32_t> restore_crashes;  // the i-th start: after so many thousandths of its events
   bool start_unfinished = false;          // node1 is started on what a crash left
+  bool restore_derives = false;           // otherwise it restores as release 775458e does
   uint32_t read_error_percent = 0;        // of reads of the file
   uint32_t flush_error_percent = 0;       // of flushes of all engines
   uint32_t write_error_percent = 0;       // of writes to all engines; an engine that failed is lost

@@ -65,6 +65,7 @@ void DrawStandardMigration(Random& rng, RunOptions* options) {
   const MigrationDraw draw{.type2 = rng.Chance(3, 4), .damage_one_in = 4};
   options->migration = DrawMigrationPlan(
       draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  options->migration->restore_derives = StreamSeed(options->seed, "migration.derives", 0) % 4 != 0;
   FitPlanToRun(options);
 }
 

@@ -41,7 +41,11 @@ class JobSource : public env::ImportSource {
 class RestoreProgram final : public IdleProgram {
  public:
   RestoreProgram(RestoreJob* job, env::Env& env)
-      : job_(*job), env_(env), source_(job), load_(env.kv, env.scheduler, job->batch) {}
+      : job_(*job),
+        env_(env),
+        source_(job),
+        load_(env.kv, env.scheduler, job->batch),
+        derived_load_(env.kv, env.scheduler, job->batch) {}
 
   absl::Status Start() override {
     migrate::Restore::Options options;
@@ -49,8 +53,9 @@ class RestoreProgram final : public IdleProgram {
     options.force_consistency = job_.force_consistency;
     options.limits = LimitsOf(job_);
     const auto restore = std::make_shared<migrate::Restore>(
-        migrate::Restore::Ports{source_, env_.kv, load_, env_.scheduler}, std::move(options),
-        [this](absl::StatusOr<storage::RestoreMarker> marker) {
+        migrate::Restore::Ports{source_, env_.kv, load_, env_.scheduler, nullptr,
+                                job_.derives ? &derived_load_ : nullptr},
+        std::move(options), [this](absl::StatusOr<storage::RestoreMarker> marker) {
           job_.outcome = restore_->outcome();
           job_.result = std::move(marker);
         });
@@ -64,6 +69,7 @@ class RestoreProgram final : public IdleProgram {
   env::Env& env_;
   JobSource source_;
   SimBulkLoad load_;
+  SimBulkLoad derived_load_;
   const migrate::Restore* restore_ = nullptr;  // lives until it has reported its result
 };
 

@@ -21,6 +21,7 @@ struct RestoreJob {
   std::string file;
   bool incremental = false;
   bool force_consistency = false;
+  bool derives = false;  // writes index entries, counts and unique keys
   uint32_t read_error_percent = 0;
   uint32_t batch = 512;
   Random rng{0};

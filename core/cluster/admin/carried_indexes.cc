@@ -1,12 +1,14 @@
 #include "core/cluster/admin/carried_indexes.h"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/cluster/admin/delta_keys.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/graph/schema_rules.h"
@@ -62,17 +64,22 @@ Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
 }
 
 Task<absl::Status> AdoptImportedIndexes(const control::Context& context, v1::CopyState copy) {
-  if (!copy.has_next_indexes() || copy.aborted()) co_return co_await schema::RetireKeySets(context);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::set<uint64_t> kept,
+                              co_await UpdateUniqueKeys(context, copy));
+  const bool replaces = copy.has_next_indexes() && !copy.aborted();
   for (;;) {  // repeats only after a change of the schema
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
     if (meta.copy().revision() != copy.revision()) co_return absl::OkStatus();
     v1::Schema next = schema::Successor(meta.schema());
-    if (schema::Replace(IndexesAfterImport(meta), &next)) {
-      GRAPHDB_COVER("cluster.import_changes_indexes");
+    if (replaces ? schema::Replace(IndexesAfterImport(meta), &next, kept)
+                 : schema::RetireKeySets(&next, kept)) {
+      if (replaces) GRAPHDB_COVER("cluster.import_changes_indexes");
       GRAPHDB_CO_RETURN_IF_ERROR(co_await schema::Offer(context, std::move(next)));
       continue;
     }
-    if (meta.schema().revision() == 0) co_return absl::OkStatus();
+    // A shard may vouch for a retired set until it has this revision.
+    const bool concerns_shards = replaces || !meta.schema().key_sets().empty();
+    if (meta.schema().revision() == 0 || !concerns_shards) co_return absl::OkStatus();
     co_return (co_await schema::Publish(context, meta.schema())).status();
   }
 }

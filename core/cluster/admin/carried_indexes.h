@@ -21,8 +21,8 @@ absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefin
 // The definitions with which the import in `meta.copy()` ends.
 std::vector<graph::IndexDefinition> IndexesAfterImport(const v1::MetaStateView& meta);
 
-// Installs the definitions of a decided import on every shard. Does nothing if `copy` is no longer
-// the stored state.
+// Installs the definitions of a decided import on every shard, and updates or retires the unique
+// keys. Does nothing if `copy` is no longer the stored state.
 Task<absl::Status> AdoptImportedIndexes(const control::Context& context, v1::CopyState copy);
 
 }  // namespace graphdb::cluster::admin

@@ -11,7 +11,8 @@ bool IsInForce(const v1::SchemaIndex& index) {
          index.phase() == v1::INDEX_REBUILDING;
 }
 
-bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next) {
+bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next,
+             const std::set<uint64_t>& kept) {
   const v1::Schema before = *next;
   bool changed = static_cast<size_t>(before.indexes_size()) != definitions.size();
   next->clear_indexes();
@@ -32,7 +33,7 @@ bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema*
     index->set_created(next->revision());
     if (definition.is_constraint()) next->set_enforced_since(next->revision());
   }
-  return RetireKeySets(next) || changed;
+  return RetireKeySets(next, kept) || changed;
 }
 
 absl::Status CheckDefinition(const v1::IndexDefinition& definition) {

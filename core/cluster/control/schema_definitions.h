@@ -3,6 +3,7 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,8 +31,9 @@ std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
 std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);
 
 // Makes `definitions`, which are sorted by name, those of `next`, and returns whether that changes
-// it. The constraints are trusted to hold, and their unique keys are retired. `next` already has
-// its new revision.
-bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next);
+// it. The constraints are trusted to hold, and their unique keys are retired but for the sets
+// in `kept`. `next` already has its new revision.
+bool Replace(const std::vector<graph::IndexDefinition>& definitions, v1::Schema* next,
+             const std::set<uint64_t>& kept = {});
 
 }  // namespace graphdb::cluster::schema

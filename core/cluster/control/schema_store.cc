@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "core/cluster/control/version_gate.h"
+#include "core/txn/client/uniqueness.h"
 
 namespace graphdb::cluster::schema {
 
@@ -87,9 +88,10 @@ void RemoveIndex(const std::string& name, v1::Schema* schema) {
                 indexes.end());
 }
 
-bool RetireKeySets(v1::Schema* schema) {
+bool RetireKeySets(v1::Schema* schema, const std::set<uint64_t>& kept) {
   bool changed = false;
   for (v1::KeySet& set : *schema->mutable_key_sets()) {
+    if (kept.contains(set.generation()) && txn::FindConstraint(*schema, set) != nullptr) continue;
     changed = changed || !set.retired();
     set.set_retired(true);
   }

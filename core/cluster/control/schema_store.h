@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <vector>
 
 #include "core/cluster/control/shard_control.h"
@@ -43,8 +44,8 @@ const v1::SchemaIndex* FindIndex(const v1::Schema& schema, absl::string_view nam
 void RemoveIndex(const std::string& name, v1::Schema* schema);
 
 // For a graph that changes without its unique keys, which are then built again (rule X7). Returns
-// whether that changes `schema`.
-bool RetireKeySets(v1::Schema* schema);
+// whether that changes `schema`. The sets in `kept` stay for as long as they have a constraint.
+bool RetireKeySets(v1::Schema* schema, const std::set<uint64_t>& kept = {});
 Task<absl::Status> RetireKeySets(const control::Context& context);
 
 }  // namespace graphdb::cluster::schema

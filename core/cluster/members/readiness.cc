@@ -1,5 +1,7 @@
 #include "core/cluster/members/readiness.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/group_text.h"
@@ -57,6 +59,22 @@ std::vector<uint32_t> Readiness::AwaitedGroups() const {
   return awaited;
 }
 
+std::vector<uint32_t> Readiness::FormingShards() const {
+  const v1::MetaStateView& meta = groups_.meta();
+  std::vector<uint32_t> forming;
+  if (meta.formed() || !HasTopology(meta) || GRAPHDB_MUTANT("rule-H2.shards-serve")) return forming;
+  for (int i = 0; i < meta.topology().shards_size(); ++i) {
+    const ShardId shard(static_cast<uint16_t>(i));
+    auto voters = static_cast<size_t>(meta.replicas(i).voters_size());
+    // The node's own replica knows it before the meta group does.
+    if (const GroupHost* const host = groups_.Find(shard); host != nullptr && host->running()) {
+      voters = std::max(voters, host->raft()->config().voters.size());
+    }
+    if (voters < VotersToServe(shard, meta, /*peers=*/0)) forming.push_back(shard.value());
+  }
+  return forming;
+}
+
 std::string Readiness::Problem(bool knows_meta_leader) const {
   if (!groups_.started()) return "the node is starting, or waits to join a cluster";
   if (!groups_.HasMajorityOfPeers() || groups_.map().empty()) {
@@ -69,6 +87,10 @@ std::string Readiness::Problem(bool knows_meta_leader) const {
     if (const std::vector<uint32_t> awaited = AwaitedGroups(); !awaited.empty()) {
       return absl::StrCat("the node has not received its replicas of ", GroupListText(awaited));
     }
+  }
+  if (const std::vector<uint32_t> forming = FormingShards(); !forming.empty()) {
+    return absl::StrCat("the cluster is forming, and waits for a majority of the replicas of ",
+                        GroupListText(forming));
   }
   std::vector<uint32_t> copied;
   groups_.VisitHosts([&](const GroupHost& host) {

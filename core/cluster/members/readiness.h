@@ -6,6 +6,7 @@
 //   2. Once a process has had all such replicas, further ones do not count. A higher replication
 //      factor would otherwise take every node out of service at once.
 //   3. Whether peers are running plays no part.
+//   4. No node is ready while a shard of a new cluster refuses requests.
 //
 // Deterministic thread only.
 #pragma once
@@ -30,6 +31,8 @@ class Readiness {
 
   // Why the node cannot serve at all, or else what its replicas lack. Empty if it is ready.
   std::string Problem(bool knows_meta_leader) const;
+  // The shards of a new cluster that refuse requests, because too few replicas vote in them.
+  std::vector<uint32_t> FormingShards() const;
   // Names a voter that is far behind; empty if there is none.
   std::string Lag() const;
 

@@ -69,6 +69,7 @@ class Node::Impl final : public PeerHandler,
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
+  bool shards_serve() const { return readiness_.FormingShards().empty(); }
   std::string WhyNotReady() const;
   v1::BackupStatus backup() const {
     return backup::StatusOf(Meta(), env_.clock.WallUnixMilliseconds());
@@ -281,7 +282,7 @@ void Node::Impl::OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered) {
 // Idempotent: a crash before the identity says kMember runs it again.
 void Node::Impl::WriteFirstState() {
   if (!HoldsRestoredData(options_, env_.kv)) return WriteVerifiedFirstState();
-  VerifyRestoredFiles(env_, [this] { WriteVerifiedFirstState(); });
+  PrepareRestoredData(options_, env_, [this] { WriteVerifiedFirstState(); });
 }
 
 void Node::Impl::WriteVerifiedFirstState() {
@@ -541,6 +542,7 @@ void Node::Drain(Duration limit, absl::AnyInvocable<void()> done) {
 void Node::HandLeadership(ShardId group, NodeId to) { impl_->HandLeadership(group, to); }
 StoreId Node::member_store() const { return impl_->member_store(); }
 bool Node::ready() const { return impl_->ready(); }
+bool Node::shards_serve() const { return impl_->shards_serve(); }
 std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
 const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }

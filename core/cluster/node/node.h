@@ -69,6 +69,8 @@ class Node {
   // The store as which it belongs to a cluster; 0: it belongs to none.
   StoreId member_store() const;
   bool ready() const;  // is in a formed cluster and knows a meta leader
+  // False while a shard of a new cluster refuses requests, because too few replicas have arrived.
+  bool shards_serve() const;
   // Why load balancers and schedulers should not count on this node, which may be so although
   // ready() is true. Empty if there is no reason.
   std::string WhyNotReady() const;

@@ -19,8 +19,6 @@ namespace {
 constexpr Duration kStallPoll = Duration::Milliseconds(10);
 // A small entry can cause much work, so the work is counted after every few of them.
 constexpr size_t kEntriesPerReady = 2;
-// After a snapshot, its receiver needs the entries that were written meanwhile.
-constexpr Duration kCatchUpFor = Duration::Seconds(60);
 
 bool IsElection(raft::MessageType type) {
   return type == raft::MessageType::kPreVote || type == raft::MessageType::kPreVoteReply ||
@@ -516,11 +514,7 @@ void GroupHost::Compact(uint64_t keep) {
 void GroupHost::MakeRoom(bool spare_transfers) {
   if (!running()) return;
   LogIndex through = std::min(Settled(), log_.LastToGo(group_));
-  const bool catching_up =
-      transfer_ended_.has_value() && env_.clock.Monotonic() - *transfer_ended_ < kCatchUpFor;
-  if (spare_transfers && (catching_up || !senders_.empty())) {
-    through = std::min(through, raft_->FollowersHave());
-  }
+  if (spare_transfers) through = std::min(through, UnneededByTransfers());
   LetGo(through);
 }
 

@@ -80,7 +80,10 @@ class GroupHost {
   void BeginRound();
   void PumpRound();
   void OnUnclaimed(ReplicaId from, raft::Round round);
-  void OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece);
+  // `compresses` is as in SnapshotStage::Start.
+  void OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece, bool compresses);
+  // Ends the piece's transfer, so that its sender begins again.
+  void DeclineSnapshot(NodeId from, const v1::SnapshotPiece& piece);
   void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack);
 
   absl::StatusOr<LogIndex> Propose(std::string data);
@@ -152,6 +155,8 @@ class GroupHost {
   LogIndex Settled() const;
   void LetGo(LogIndex through);
   void StartSnapshot(raft::SnapshotRequest request);
+  // Through here the log may go without outdating a snapshot that is being sent or was just sent.
+  LogIndex UnneededByTransfers() const;
   void FailSnapshotLater(ReplicaId to);
   void OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged);
   void Install(StagedSnapshot staged, raft::SnapshotMeta meta);

@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/topology/placement.h"
 #include "core/raft/codec.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -124,6 +125,7 @@ Instant GroupTable::Tick() {
     beats_.BeatAll();
   }
   link_.Uncork();
+  if (const auto waited = turns_.Due(now)) OnSnapshotPiece(waited->from, waited->first);
   // Deadlines move away with each beat that is heard, so that in a healthy cluster
   // nothing but the beats is ever due.
   Instant due = next_beat_;
@@ -205,7 +207,14 @@ void GroupTable::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   const ShardId group(static_cast<uint16_t>(piece.group()));
   if (!takes_data_ && group != kMetaGroup) return;
   GroupHost* const host = GroupForMessage(group, ReplicaId(piece.to_replica()));
-  if (host != nullptr) host->OnSnapshotPiece(from, piece);
+  if (host == nullptr) return;
+  const SnapshotTurns::Verdict verdict = turns_.Judge(from, piece, env_.clock.Monotonic());
+  if (verdict == SnapshotTurns::Verdict::kDecline) return host->DeclineSnapshot(from, piece);
+  // A member may still go back to a program that cannot finish the install of a compressed file.
+  const bool compresses =
+      options_.newest_version >= shard::kDeltaClusterVersion &&
+      (identity_.starts == 1 || meta().cluster_version() >= shard::kDeltaClusterVersion);
+  if (verdict == SnapshotTurns::Verdict::kTake) host->OnSnapshotPiece(from, piece, compresses);
 }
 
 void GroupTable::Serve(ShardId group, const std::string& body, const raft::Witness& witness,

@@ -20,6 +20,7 @@
 #include "core/cluster/replica/meta_host.h"
 #include "core/cluster/replica/node_beats.h"
 #include "core/cluster/replica/shard_host.h"
+#include "core/cluster/replica/snapshot_turns.h"
 #include "core/cluster/topology/router.h"
 #include "core/raft/log/node_log.h"
 
@@ -110,6 +111,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   storage::AdjacencyCache adjacency_;
   storage::NodeCache nodes_;
   FlatMap<ShardId, Replica> replicas_;
+  SnapshotTurns turns_{[this](ShardId group) { return Find(group)->receives_snapshot(); }};
   std::unique_ptr<MetaHost> meta_host_;
   const shard::ShardMap no_map_;
   Instant next_beat_;

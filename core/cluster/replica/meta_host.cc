@@ -146,6 +146,7 @@ void MetaHost::ProposeFounding() {
     found->set_cluster_version(std::min(options_.newest_version, shard::kHistoryClusterVersion));
   }
   // A program that would misread the restored definitions must not join.
+  if (!view_.schema().key_sets().empty()) found->set_cluster_version(shard::kKeysClusterVersion);
   if (!graph::AreBasic(founding.indexes))
     found->set_cluster_version(shard::kIndexKindsClusterVersion);
   if (graph::HasLaterAnalyzer(founding.indexes))

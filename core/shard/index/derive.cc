@@ -165,6 +165,9 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
       batch->DeleteRange(std::move(op.key), std::move(op.value));
     }
   }
+  if (origin == Origin::kDelta && has_versions) {
+    GRAPHDB_RETURN_IF_ERROR(CountImportedVersions(reader, shard, *state, batch));
+  }
   const bool has_counts = HasElementCounts(*state) || !state->count_cursor().empty();
   if (origin != Origin::kCopy || !has_versions || !has_counts) return false;
   if (GRAPHDB_MUTANT("rule-X4.copies-void-counts")) return false;

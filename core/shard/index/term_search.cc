@@ -120,7 +120,8 @@ absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
   GRAPHDB_ASSIGN_OR_RETURN(text::TermSelector selector, SelectorOf(search.terms()));
   PostingsPage page(context, std::move(selector), PositionOfCursor(search.from()));
   char mode = search.from().empty() ? kByElement : search.from()[0];
-  if (search.from().empty() && index != nullptr) {
+  // During an import, the totals include the hidden versions.
+  if (search.from().empty() && index != nullptr && !context.state.import().copying()) {
     GRAPHDB_ASSIGN_OR_RETURN(
         page.postings.totals,
         TextTotalsAt(context.reader, context.shard, context.state.indexes(), *index, context.ts));

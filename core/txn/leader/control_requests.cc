@@ -35,6 +35,10 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
   if (control.has_recount() && replica.state().cluster_version < shard::kIntegrityClusterVersion) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
+  const bool of_keys = control.has_list_key_changes() || control.has_import_keys();
+  if (of_keys && replica.state().cluster_version < shard::kDeltaClusterVersion) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.
   if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
     floor.Raise(Timestamp(control.close()));

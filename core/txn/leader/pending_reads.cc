@@ -345,6 +345,7 @@ void PendingReads::ServeRead(uint64_t id, Read read) {
       replica_.state().import.copying() && !GRAPHDB_MUTANT("rule-M1.import-is-hidden");
   const Timestamp ts =
       hides ? std::min(read.ts, Timestamp(replica_.state().import.visible_through())) : read.ts;
+  if (hides) read.unique_keys_ts = read.ts;
   newest_read_ = std::max(newest_read_, read.ts);
   if (read.unchanged_since != Timestamp()) return ServeRefresh(id, std::move(read));
   AnswerRead(replica_, id, std::move(read), ts);

@@ -5,6 +5,7 @@
 
 #include "core/base/cover.h"
 #include "core/shard/control_reply.h"
+#include "core/shard/imported_keys.h"
 #include "core/shard/records.h"
 #include "core/shard/retry_records.h"
 
@@ -89,6 +90,12 @@ void Proposals::ReplyControl(uint64_t id, const shard::ApplyResult& result) {
     if (!listed.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(listed.message()));
   }
   reply->set_refused(result.control_refused);
+  if (result.list_key_changes.has_value()) {
+    const absl::Status listed = shard::ListKeyChanges(replica_.engine(), replica_.options().shard,
+                                                      *result.list_key_changes, &*reply);
+    if (!listed.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(listed.message()));
+  }
+  for (const uint64_t set : result.duplicate_key_sets) reply->add_duplicate_key_sets(set);
   reply->set_undo_after(result.undo_after);
   reply->set_applied_index(replica_.applied().value());
   v1::ShardResponse response;

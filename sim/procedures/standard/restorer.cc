@@ -37,6 +37,7 @@ bool HoldsVersionAbove(const env::KvReader& engine, Timestamp through) {
 Restorer::Restorer(const MigrationPlan& plan, MigrationResult& result)
     : plan_(plan), result_(result), nodes_(NodesOf(plan)) {
   job_.batch = plan.batch;
+  job_.derives = plan.restore_derives;
   job_.read_error_percent = plan.read_error_percent;
   job_.rng = Random(StreamSeed(plan.seed, "migration.read", 0));
 }
@@ -99,12 +100,14 @@ std::optional<absl::Status> Restorer::Offer(Database& cluster, const std::string
   return job_.result->status();
 }
 
-// An estimate for an undisturbed restore: two passes over the file, one over the engine, and a
-// dozen single steps.
+// An estimate for an undisturbed restore: two passes over the file, one over the engine, two
+// more for derived data, and a dozen single steps.
 uint64_t Restorer::ExpectedEvents(const MigrationFile& file) const {
   const migrate::Restore::Limits limits = LimitsOf(job_);
   const uint64_t entries = file.graph.nodes.size() + 3 * file.graph.relationships.size();
-  return 2 * (job_.file.size() / limits.piece_bytes) + entries / limits.compare_entries + 12;
+  const uint64_t passes = job_.derives ? 3 : 1;
+  return 2 * (job_.file.size() / limits.piece_bytes) + passes * entries / limits.compare_entries +
+         12;
 }
 
 bool Restorer::RunOnce(Database& cluster, uint64_t crash_after, bool power) {
