@@ -48,6 +48,9 @@ inline constexpr uint32_t kTurnsClusterVersion = 10;
 inline constexpr uint32_t kRunsClusterVersion = 10;
 // Collects garbage through a queue, stores the clock of retention, and lets session marks expire.
 inline constexpr uint32_t kGarbageQueueClusterVersion = 10;
+// Lets an import that extends a copy keep the counts and the unique keys, and a member stage Raft
+// snapshots compressed.
+inline constexpr uint32_t kDeltaClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
