@@ -9,6 +9,8 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/skipping_iterator.h"
 
 namespace graphdb::storage {
 namespace {
@@ -18,7 +20,6 @@ constexpr char kTombstone = 0;
 constexpr char kPayload = 1;
 constexpr Threshold kVisitsPerEntry{"scan-visits", 16};
 constexpr size_t kEntriesReserved = 16;
-constexpr int kStepsBeforeSearch = 4;
 
 // Above every version of a logical key and below every later logical key.
 std::string AfterVersions(absl::string_view logical_key) {
@@ -43,48 +44,44 @@ absl::StatusOr<Versioned> ParseVersion(absl::string_view key, Timestamp ts,
 // Walks the logical keys of a range; at each, the versions newest first.
 class VersionWalk {
  public:
-  VersionWalk(const env::KvReader& reader, const KeyRange& range)
-      : it_(reader.Iterate(range.begin, range.end)) {}
+  // It may omit the versions that are dead at `dead_at`.
+  VersionWalk(const env::KvReader& reader, const KeyRange& range, Timestamp dead_at)
+      : it_(reader, range.begin, range.end, dead_at) {}
 
   // At a version? Loads its key; sets status() where it is none.
   bool Load() {
     if (!status_.ok()) return false;
-    if (!it_->Valid()) {
-      status_ = it_->status();
+    if (!it_.Valid()) {
+      status_ = it_.status();
       return false;
     }
-    if (!SplitVersionedKey(it_->key(), &logical_, &ts_)) {
-      status_ = NotAVersion(it_->key(), "too short for a version");
+    if (!SplitVersionedKey(it_.key(), &logical_, &ts_)) {
+      status_ = NotAVersion(it_.key(), "too short for a version");
       return false;
     }
     return true;
   }
   absl::string_view logical_key() const { return logical_; }
   Timestamp ts() const { return ts_; }
-  absl::StatusOr<Versioned> version() const { return ParseVersion(it_->key(), ts_, it_->value()); }
+  absl::StatusOr<Versioned> version() const { return ParseVersion(it_.key(), ts_, it_.value()); }
   // To the newest version <= ts of the logical key we stand at. False: it has
   // none, and we stand at a later logical key or at the end.
   bool SeekAt(Timestamp ts) {
     if (ts_ <= ts) return true;
     const std::string logical(logical_);
-    it_->Seek(VersionedKey(logical, ts));
+    it_.Seek(VersionedKey(logical, ts));
     return Load() && logical_ == logical;
   }
-  // Most logical keys have few versions, and a step costs far less than a search.
   void NextLogicalKey() {
-    left_.assign(logical_.data(), logical_.size());
-    for (int step = 0; step < kStepsBeforeSearch; ++step) {
-      it_->Next();
-      if (!Load() || logical_ != left_) return;
-    }
-    it_->Seek(AfterVersions(left_));
+    if (it_.value() == absl::string_view(&kTombstone, 1)) return it_.PassDeadKey(ts_);
+    it_.NextKey();
   }
+  Timestamp newest_skipped() const { return it_.newest_skipped(); }
   const absl::Status& status() const { return status_; }
 
  private:
-  std::unique_ptr<env::KvIterator> it_;
+  SkippingIterator it_;
   absl::string_view logical_;
-  std::string left_;  // the key that NextLogicalKey leaves; its buffer is reused
   Timestamp ts_;
   absl::Status status_;
 };
@@ -128,7 +125,11 @@ absl::StatusOr<bool> IsTombstone(absl::string_view key, absl::string_view value)
 absl::StatusOr<std::optional<Versioned>> ReadAt(const env::KvReader& reader,
                                                 absl::string_view logical_key, Timestamp ts) {
   const KeyRange range{VersionedKey(logical_key, ts), AfterVersions(logical_key)};
-  const auto it = reader.Iterate(range.begin, range.end);
+  // A unique key may have been reused many times before all its versions were collected.
+  const bool recurs = logical_key.size() >= kKeyHeadBytes && IsUniqueKey(logical_key);
+  const std::unique_ptr<env::KvIterator> it =
+      recurs ? std::make_unique<SkippingIterator>(reader, range.begin, range.end)
+             : reader.Iterate(range.begin, range.end);
   if (!it->Valid()) {
     if (!GRAPHDB_MUTANT("storage.damage-is-absence")) GRAPHDB_RETURN_IF_ERROR(it->status());
     return std::nullopt;
@@ -155,12 +156,13 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
   ScanPage page;
   size_t bytes = 0;
   size_t visits = 0;
-  VersionWalk walk(reader, range);
+  size_t free_visits = options.skips_dead ? DeadKeysPerPage() : 0;
+  VersionWalk walk(reader, range, options.skips_dead ? options.ts : Timestamp());
   while (walk.Load()) {
     if (page.entries.size() >= options.entries_max || visits >= visits_max ||
         bytes >= options.bytes_max) {
       page.next = std::string(walk.logical_key());
-      return page;
+      break;
     }
     ++visits;
     page.newest = std::max(page.newest, walk.ts());
@@ -171,17 +173,21 @@ absl::StatusOr<ScanPage> ScanAt(const env::KvReader& reader, const KeyRange& ran
       if (page.entries.empty()) page.entries.reserve(kEntriesReserved);
       page.entries.emplace_back(std::string(walk.logical_key()), version.ts,
                                 std::move(version.value));
+    } else if (free_visits > 0) {
+      --free_visits;
+      --visits;
     }
     walk.NextLogicalKey();
   }
   GRAPHDB_RETURN_IF_ERROR(walk.status());
+  page.newest = std::max(page.newest, walk.newest_skipped());
   return page;
 }
 
 absl::StatusOr<bool> AnyVersionAfter(const env::KvReader& reader, const KeyRange& range,
                                      Timestamp ts) {
   // The newest version stands first, so one look at each logical key does.
-  VersionWalk walk(reader, range);
+  VersionWalk walk(reader, range, ts);
   for (; walk.Load(); walk.NextLogicalKey()) {
     if (walk.ts() > ts) return true;
   }

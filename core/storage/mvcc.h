@@ -60,6 +60,9 @@ struct ScanOptions {
   // logical keys looked at. 0: 16 * entries_max.
   size_t visits_max = 0;
   size_t bytes_max = size_t{4} << 20;  // of keys and values; at least one entry fits
+  // Skips the reader's dead spans, and passes DeadKeysPerPage() tombstones beyond `visits_max`.
+  // Where a page ends then depends on the replica, so no replicated decision may depend on it.
+  bool skips_dead = false;
 };
 
 struct ScanEntry {
@@ -72,7 +75,7 @@ struct ScanPage {
   std::vector<ScanEntry> entries;   // visible at ts, no tombstones
   std::optional<std::string> next;  // begin of the next page; unset: complete
   // The newest version, visible or not, of the logical keys this page looked
-  // at; 0 where it looked at none.
+  // at; 0 where it looked at none. With `skips_dead` it may be higher, up to ts.
   Timestamp newest;
 };
 
