@@ -143,6 +143,7 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
     }
     storage::ScanOptions scan;
     scan.ts = ts;
+    scan.skips_dead = !options.shortest;
     scan.entries_max = EntriesMax(read.limits[i], options);
     scan.bytes_max = options.bytes_max - bytes;
     GRAPHDB_ASSIGN_OR_RETURN(storage::PackedPage page, ScanRange(reader, read, i, scan, options));

@@ -122,6 +122,7 @@ class Overlay {
     storage::ScanOptions options;
     options.ts = kMaxTimestamp;
     options.entries_max = edge_page_;
+    options.skips_dead = true;  // the answer does not depend on where pages end
     KeyRange rest = range;
     // Each page moves on; the range holds at most what one node's edges are.
     while (true) {

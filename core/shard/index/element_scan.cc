@@ -6,10 +6,13 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/entries.h"
 
 namespace graphdb::shard {
 namespace {
+
+constexpr Threshold kSeeksPerCheck{"seeks-per-check", 16};
 
 absl::Status MalformedEntry() { return absl::DataLossError("an index entry is malformed"); }
 
@@ -20,46 +23,84 @@ EntryWalker::EntryWalker(const SearchContext& context, std::string prefix, absl:
 
 void EntryWalker::MoveTo(absl::string_view position) {
   const std::string key = absl::StrCat(prefix_, position);
-  if (it_ == nullptr) it_ = context_.reader.Iterate(std::min(key, end_), end_);
+  if (!it_.has_value()) it_.emplace(context_.reader, std::min(key, end_), end_, context_.ts);
   AdvanceTo(*it_, key);
+}
+
+bool EntryWalker::IsBefore(absl::string_view end) const {
+  return it_->Valid() && it_->key().substr(prefix_.size()) < end;
+}
+
+absl::StatusOr<VisibleEntry> EntryWalker::Current() const {
+  absl::string_view found;
+  VisibleEntry entry;
+  if (!storage::SplitVersionedKey(it_->key(), &found, &entry.ts) ||
+      found.size() < prefix_.size() + kNodePositionBytes) {
+    return MalformedEntry();
+  }
+  entry.position = found.substr(prefix_.size());
+  entry.value = it_->value();
+  entry.horizon = it_->horizon();
+  return entry;
+}
+
+absl::StatusOr<bool> EntryWalker::PassIfDead(VisibleEntry entry, TakeVisible take) {
+  std::optional<Timestamp> dead_from;
+  entry.dead_from = &dead_from;
+  GRAPHDB_RETURN_IF_ERROR(take(entry));
+  if (!dead_from.has_value()) return false;
+  // An index entry has cost the lookup of its element, and a tombstone nothing.
+  it_->PassDeadKey(*dead_from, *dead_from == entry.ts ? 0 : storage::kStepsPerSeek);
+  return true;
 }
 
 absl::StatusOr<std::string> EntryWalker::Seek(absl::string_view from) {
   MoveTo(from);
   GRAPHDB_RETURN_IF_ERROR(it_->status());
   if (!it_->Valid()) return std::string();
-  absl::string_view found;
-  Timestamp ts;
-  if (!storage::SplitVersionedKey(it_->key(), &found, &ts) ||
-      found.size() < prefix_.size() + kNodePositionBytes) {
-    return MalformedEntry();
+  GRAPHDB_ASSIGN_OR_RETURN(const VisibleEntry entry, Current());
+  return std::string(entry.position);
+}
+
+absl::StatusOr<std::string> EntryWalker::SeekLive(absl::string_view from, absl::string_view end,
+                                                  TakeVisible check) {
+  MoveTo(from);
+  const bool checks = seeks_ % kSeeksPerCheck() == 0 || seeks_ < checked_until_;
+  ++seeks_;
+  for (size_t passed = 0; checks && free_visits_ > 0 && IsBefore(end); --free_visits_) {
+    GRAPHDB_ASSIGN_OR_RETURN(const VisibleEntry entry, Current());
+    if (entry.ts > context_.ts) break;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool dead, PassIfDead(entry, check));
+    if (!dead) break;
+    if (++passed > 1) checked_until_ = seeks_ + kSeeksPerCheck();
   }
-  return std::string(found.substr(prefix_.size()));
+  return Seek(from);
 }
 
 absl::StatusOr<std::string> EntryWalker::Walk(absl::string_view begin, absl::string_view end,
                                               MayVisit may_visit, TakeVisible take) {
   MoveTo(begin);
-  env::KvIterator& it = *it_;
-  std::string group;
-  while (it.Valid() && it.key().substr(prefix_.size()) < end) {
-    absl::string_view found;
-    VisibleEntry entry;
-    if (!storage::SplitVersionedKey(it.key(), &found, &entry.ts) ||
-        found.size() < prefix_.size() + kNodePositionBytes) {
-      return MalformedEntry();
+  // A dead entry adds nothing to the page, so the next one inherits its permission.
+  bool allowed = false;
+  while (IsBefore(end)) {
+    GRAPHDB_ASSIGN_OR_RETURN(VisibleEntry entry, Current());
+    if (!std::exchange(allowed, false) && !may_visit()) return std::string(entry.position);
+    if (entry.ts > context_.ts) {
+      const std::string position(entry.position);
+      AdvanceTo(*it_, storage::VersionedKey(prefix_ + position, context_.ts));
+      if (!it_->Valid()) break;
+      GRAPHDB_ASSIGN_OR_RETURN(entry, Current());
+      if (entry.position != position) continue;
     }
-    group.assign(found.data(), found.size());
-    entry.position = absl::string_view(group).substr(prefix_.size());
-    if (!may_visit()) return std::string(entry.position);
-    if (entry.ts > context_.ts) AdvanceTo(it, storage::VersionedKey(group, context_.ts));
-    if (it.Valid() && storage::SplitVersionedKey(it.key(), &found, &entry.ts) && found == group) {
-      entry.value = it.value();
-      GRAPHDB_RETURN_IF_ERROR(take(entry));
+    GRAPHDB_ASSIGN_OR_RETURN(const bool dead, PassIfDead(entry, take));
+    if (!dead) {
+      it_->NextKey();
+    } else if (free_visits_ > 0) {
+      --free_visits_;
+      allowed = true;
     }
-    AdvanceTo(it, storage::VersionedKey(group, Timestamp()));
   }
-  GRAPHDB_RETURN_IF_ERROR(it.status());
+  GRAPHDB_RETURN_IF_ERROR(it_->status());
   return std::string();
 }
 
@@ -106,6 +147,7 @@ absl::StatusOr<std::optional<absl::string_view>> ElementScan::RecordOf(const Vis
                                                                        const std::string& key) {
   if (!prefix_.empty()) return RecordOfEntry(context_, versions_, entry, key);
   GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, entry.value));
+  if (tombstone) *entry.dead_from = entry.ts;
   if (tombstone || !storage::IsElementKey(key)) return std::nullopt;
   return entry.value.substr(1);
 }
@@ -115,10 +157,19 @@ absl::StatusOr<std::optional<absl::string_view>> RecordOfEntry(const SearchConte
                                                                const VisibleEntry& entry,
                                                                const std::string& key) {
   GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, context.ts));
-  if (!version.has_value()) return std::nullopt;
   // A later version of the element has another label or value.
-  if (version->ts != entry.ts && !GRAPHDB_MUTANT("rule-X1.entry-of-version")) return std::nullopt;
-  return version->record;
+  if (version.has_value() &&
+      (version->ts == entry.ts || GRAPHDB_MUTANT("rule-X1.entry-of-version"))) {
+    return version->record;
+  }
+  Timestamp death = versions.found_ts();
+  // The newest version of an element that keeps changing is never old enough.
+  if (death > entry.horizon && entry.ts < entry.horizon) {
+    GRAPHDB_RETURN_IF_ERROR(versions.At(key, entry.horizon).status());
+    if (versions.found_ts() > entry.ts) death = versions.found_ts();
+  }
+  if (death > entry.ts) *entry.dead_from = death;
+  return std::nullopt;
 }
 
 }  // namespace graphdb::shard

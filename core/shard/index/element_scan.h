@@ -2,12 +2,12 @@
 //
 // A walk asks `may_visit` before each position, and returns the position that it was refused, or
 // an empty string at the end. The first call must allow the visit, so that a search makes progress.
+// Dead entries (core/storage/dead_spans.h) are skipped or, up to a limit, passed without asking.
 //
 // Not synchronized; the reader must not change meanwhile.
 #pragma once
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
 #include "core/shard/index/version_reader.h"
+#include "core/storage/skipping_iterator.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
@@ -23,6 +24,7 @@ namespace graphdb::shard {
 // The first byte of a cursor, which a position follows.
 inline constexpr char kByIndex = 'i';
 inline constexpr char kByElement = 'n';
+inline constexpr absl::string_view kEndOfPositions = "\xff";
 
 struct SearchLimits {
   size_t elements_max = 0;
@@ -50,6 +52,10 @@ struct VisibleEntry {
   absl::string_view position;
   Timestamp ts;
   absl::string_view value;
+  // RecordOf and RecordOfEntry tell the walk here if the entry is dead, and from when at the
+  // latest.
+  std::optional<Timestamp>* dead_from = nullptr;
+  Timestamp horizon;  // a later death is not remembered
 };
 
 using MayVisit = absl::FunctionRef<bool()>;
@@ -59,20 +65,32 @@ using TakeVisible = absl::FunctionRef<absl::Status(const VisibleEntry&)>;
 class EntryWalker {
  public:
   // No walk goes beyond the position `end`.
-  EntryWalker(const SearchContext& context, std::string prefix, absl::string_view end = "\xff");
+  EntryWalker(const SearchContext& context, std::string prefix,
+              absl::string_view end = kEndOfPositions);
 
   // The first position at or after `from`, whatever its timestamps; empty if there is none.
   absl::StatusOr<std::string> Seek(absl::string_view from);
+  // Like Seek, for callers that do not read most of their elements. It gives a sample of the
+  // entries before `end` to `check`, and passes those that turn out to be dead.
+  absl::StatusOr<std::string> SeekLive(absl::string_view from, absl::string_view end,
+                                       TakeVisible check);
   absl::StatusOr<std::string> Walk(absl::string_view begin, absl::string_view end,
                                    MayVisit may_visit, TakeVisible take);
 
  private:
   void MoveTo(absl::string_view position);
+  bool IsBefore(absl::string_view end) const;
+  absl::StatusOr<VisibleEntry> Current() const;
+  // Gives the entry to `take`, and passes it if it is dead. Returns whether it was.
+  absl::StatusOr<bool> PassIfDead(VisibleEntry entry, TakeVisible take);
 
   const SearchContext& context_;
   const std::string prefix_;
   const std::string end_;
-  std::unique_ptr<env::KvIterator> it_;
+  std::optional<storage::SkippingIterator> it_;
+  size_t free_visits_ = storage::DeadKeysPerPage();
+  size_t seeks_ = 0;          // calls of SeekLive
+  size_t checked_until_ = 0;  // the calls before this one check their entries
 };
 
 // Visits the entries of an index, or the elements of a label, and reads their elements.

@@ -1,6 +1,7 @@
 #include "core/shard/index/page_relationships.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 #include <vector>
 
@@ -37,11 +38,16 @@ graph::ReadRelationships RelationshipsAt(const env::KvReader& reader, Timestamp 
     if (left == 0) return absl::ResourceExhaustedError("too many relationships");
     storage::ScanOptions options;
     options.ts = ts;
-    options.entries_max = options.visits_max = left;
+    // Only live relationships count, so that the limit does not depend on the dead spans.
+    options.entries_max = left + 1;
+    options.visits_max = SIZE_MAX;
+    options.skips_dead = true;
     const storage::KeyRange range = type.empty() ? storage::EdgeRange(node, direction)
                                                  : storage::EdgeRange(node, direction, type);
     GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page, storage::ScanAt(reader, range, options));
-    if (page.next.has_value()) return absl::ResourceExhaustedError("too many relationships");
+    if (page.next.has_value() || page.entries.size() > left) {
+      return absl::ResourceExhaustedError("too many relationships");
+    }
     relationships.reserve(page.entries.size());
     for (const storage::ScanEntry& entry : page.entries) {
       left -= std::min(left, 1 + entry.value.size() / kBytesPerEntry);

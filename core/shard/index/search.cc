@@ -1,6 +1,7 @@
 #include "core/shard/index/search.h"
 
 #include <algorithm>
+#include <deque>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -45,7 +46,9 @@ class TrigramLists {
 
   TrigramLists(const SearchContext& context, const v1::ShardIndex& index,
                absl::string_view substring)
-      : long_texts_(context,
+      : context_(context),
+        index_(index),
+        long_texts_(context,
                     PropertyPrefix(context.shard, index.number()).append(kLongText.data())) {
     const size_t last = substring.size() - kTrigramBytes;
     const size_t count = std::min(last + 1, kTrigramsMax());
@@ -56,22 +59,31 @@ class TrigramLists {
     }
   }
 
-  absl::StatusOr<Step> From(const std::string& from) {
+  absl::StatusOr<Step> From(const std::string& from, VersionReader& versions) {
+    const auto check = [&](const VisibleEntry& entry) {
+      const std::string key = KeyAt(index_.relationships(), entry.position);
+      return RecordOfEntry(context_, versions, entry, key).status();
+    };
     Step step{"", true};
     for (EntryWalker& list : lists_) {
-      GRAPHDB_ASSIGN_OR_RETURN(std::string next, list.Seek(std::max(from, step.position)));
+      // The other lists follow the first one, so only that must avoid dead entries.
+      GRAPHDB_ASSIGN_OR_RETURN(std::string next, step.position.empty()
+                                                     ? list.SeekLive(from, kEndOfPositions, check)
+                                                     : list.Seek(step.position));
       step.found = step.found && (step.position.empty() || step.position == next);
       step.position = std::move(next);
       if (step.position.empty()) break;
     }
     if (GRAPHDB_MUTANT("rule-X8.long-texts")) return step;
-    GRAPHDB_ASSIGN_OR_RETURN(std::string other, long_texts_.Seek(from));
+    GRAPHDB_ASSIGN_OR_RETURN(std::string other, long_texts_.SeekLive(from, kEndOfPositions, check));
     if (other.empty() || (!step.position.empty() && step.position < other)) return step;
     return Step{std::move(other), true};
   }
 
  private:
-  std::vector<EntryWalker> lists_;
+  const SearchContext& context_;
+  const v1::ShardIndex& index_;
+  std::deque<EntryWalker> lists_;
   EntryWalker long_texts_;
 };
 
@@ -104,7 +116,7 @@ class Page {
     VersionReader versions(context_.reader, TagOfElements(index.relationships()));
     std::string from(PositionOfCursor(search_.from()));
     while (MayVisit()) {
-      GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step, lists.From(from));
+      GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step, lists.From(from, versions));
       if (step.position.empty()) return std::move(result_);
       from = std::move(step.position);
       if (!step.found) continue;

@@ -21,6 +21,14 @@ namespace {
 
 constexpr Threshold kTermVisitsPerElement{"term-visits", 4};  // of SearchLimits::elements_max
 
+absl::StatusOr<absl::string_view> TermAt(absl::string_view position) {
+  const size_t end = position.find('\0', 1);
+  if (end == absl::string_view::npos) {
+    return absl::DataLossError("an entry of a full-text index is malformed");
+  }
+  return position.substr(0, end + 1);
+}
+
 class PostingsPage {
  public:
   PostingsPage(const SearchContext& context, text::TermSelector selector, absl::string_view from)
@@ -31,14 +39,19 @@ class PostingsPage {
     GRAPHDB_COVER("shard.postings_read");
     EntryWalker walker(context_, PropertyPrefix(context_.shard, index.number()));
     VersionReader versions(context_.reader, TagOfElements(index.relationships()));
+    const auto check = [&](const VisibleEntry& entry) -> absl::Status {
+      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view term, TermAt(entry.position));
+      const std::string key = KeyAt(index.relationships(), entry.position.substr(term.size()));
+      return RecordOfEntry(context_, versions, entry, key).status();
+    };
     std::string at(from_);
     for (const graph::IndexRange& range : selector_.ranges()) {
       while (at < range.end) {
-        GRAPHDB_ASSIGN_OR_RETURN(at, walker.Seek(std::max(at, range.begin)));
+        GRAPHDB_ASSIGN_OR_RETURN(at, walker.SeekLive(std::max(at, range.begin), range.end, check));
         if (at.empty() || IsFull()) return at;
         if (at >= range.end) break;
-        const std::string term = at.substr(0, at.find('\0', 1) + 1);
-        if (term.empty()) return absl::DataLossError("an entry of a full-text index is malformed");
+        GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view found, TermAt(at));
+        const std::string term(found);
         if (selector_.Wants(term)) {
           GRAPHDB_ASSIGN_OR_RETURN(at, ReadTerm(index, term, at, walker, versions));
           if (!at.empty()) return at;
