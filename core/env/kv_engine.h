@@ -14,7 +14,8 @@
 //      durable and then reports it; it may fail, and may be asked for again.
 //   4. A snapshot sees exactly the batches written before it was taken. It must
 //      be released (destroyed) before the engine is.
-//   5. No size, estimate or statistic is visible here: replicas would differ.
+//   5. No size, estimate or statistic is visible here: replicas would differ. The exception,
+//      passed_deletions, may affect only speed.
 //   6. Damage is reported as kDataLoss, never as other bytes: by the status of a
 //      Get or of an iterator that ends there.
 //   7. Write does not wait for flushes or compactions. An engine that has fallen
@@ -41,6 +42,10 @@
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
 
+namespace graphdb::storage {
+class DeadSpans;
+}  // namespace graphdb::storage
+
 namespace graphdb::env {
 
 // Changes that happen together, in the order in which they were added.
@@ -63,6 +68,9 @@ class KvBatch {
   const std::vector<Op>& ops() const { return ops_; }
   std::vector<Op> TakeOps() && { return std::move(ops_); }
   bool empty() const { return ops_.empty(); }
+  // Says that a deletion may remove the newest version of a key, which revives the one before it.
+  void AllowRollBack() { may_roll_back_ = true; }
+  bool may_roll_back() const { return may_roll_back_; }
 
  private:
   void Add(Kind kind, std::string&& key, std::string&& value) {
@@ -72,6 +80,7 @@ class KvBatch {
   }
 
   std::vector<Op> ops_;
+  bool may_roll_back_ = false;
 };
 
 // Forward iteration over [lower, upper) of a fixed state.
@@ -85,6 +94,8 @@ class KvIterator {
   virtual absl::string_view value() const = 0;
   // Not OK where Valid() turned false because of damage.
   virtual absl::Status status() const = 0;
+  // An estimate of the deleted keys that the last move, or the first positioning, had to pass.
+  virtual uint64_t passed_deletions() const { return 0; }
 };
 
 // What can be read: the engine's present state or a snapshot of it.
@@ -95,6 +106,9 @@ class KvReader {
   // Positioned at the first key of [lower, upper).
   virtual std::unique_ptr<KvIterator> Iterate(absl::string_view lower,
                                               absl::string_view upper) const = 0;
+  // What earlier reads have found out about this state. Null unless a layer above the engine keeps
+  // it.
+  virtual storage::DeadSpans* dead_spans() const { return nullptr; }
 };
 
 // Collects entries outside the engine, for KvEngine::Ingest. Its methods may be called on a worker,

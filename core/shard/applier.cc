@@ -63,6 +63,7 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
     return absl::OkStatus();
   }
   CountInTestFormat();
+  if (command.has_control()) batch_->AllowRollBack();
   GRAPHDB_RETURN_IF_ERROR(RunBody(command));
   GRAPHDB_ASSIGN_OR_RETURN(const bool recorded, recorder_.Finish());
   if (recorded) PutState();

@@ -1,7 +1,6 @@
 #include "core/shard/intents.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 
 #include "core/base/cover.h"
@@ -11,6 +10,7 @@
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/skipping_iterator.h"
 
 namespace graphdb::shard {
 namespace {
@@ -65,13 +65,13 @@ bool ConcernsRead(const v1::PreparedRecord& record, Timestamp read_ts) {
 
 absl::Status VisitPrepared(const env::KvReader& reader, ShardId shard, PreparedVisitor visit) {
   const KeyRange prepared = PreparedRange(shard);
-  const std::unique_ptr<env::KvIterator> it = reader.Iterate(prepared.begin, prepared.end);
+  storage::SkippingIterator it(reader, prepared.begin, prepared.end);
   v1::PreparedRecord record;
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_RETURN_IF_ERROR(ParseRecord("prepared", it->value(), &record));
+  for (; it.Valid(); it.Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("prepared", it.value(), &record));
     GRAPHDB_RETURN_IF_ERROR(visit(record));
   }
-  return it->status();
+  return it.status();
 }
 
 bool AnyResolving(const env::KvReader& reader, ShardId shard, Timestamp read_ts) {
@@ -108,38 +108,38 @@ absl::Status IntentFinder::AddWriterOf(absl::string_view key, std::set<Timestamp
 // A transaction has no intents in the ranges of its own piece, so one with pieces is foreign.
 absl::Status IntentFinder::AddWritersIn(const KeyRange& range, std::set<Timestamp>* out) const {
   const KeyRange wrapped = storage::WrapRange(Tag::kWriteIntent, range);
-  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(wrapped.begin, wrapped.end);
+  storage::SkippingIterator it(reader_, wrapped.begin, wrapped.end);
   v1::WriteIntentRecord intent;
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
+  for (; it.Valid(); it.Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it.value(), &intent));
     out->insert(Timestamp(intent.start_ts()));
     if (HasPieces(Timestamp(intent.start_ts()))) break;
   }
-  return it->status();
+  return it.status();
 }
 
 absl::Status IntentFinder::AddReadersOf(absl::string_view key, std::set<Timestamp>* out) const {
   const KeyRange range = ReadIntentsOf(key);
-  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfReadIntent(it->key()));
+  storage::SkippingIterator it(reader_, range.begin, range.end);
+  for (; it.Valid(); it.Next()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp start, StartOfReadIntent(it.key()));
     out->insert(start);
   }
-  return it->status();
+  return it.status();
 }
 
 absl::Status IntentFinder::AddRangesOver(const KeyRange& intents, const Touched& touched,
                                          std::set<Timestamp>* out) const {
-  const std::unique_ptr<env::KvIterator> it = reader_.Iterate(intents.begin, intents.end);
+  storage::SkippingIterator it(reader_, intents.begin, intents.end);
   v1::RangeIntentRecord intent;
-  for (; it->Valid(); it->Next()) {
-    GRAPHDB_RETURN_IF_ERROR(ParseRecord("range intent", it->value(), &intent));
+  for (; it.Valid(); it.Next()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("range intent", it.value(), &intent));
     const auto first = touched.FirstWriteFrom(intent.range().begin());
     if (first != touched.writes.end() && (*first)->key() < intent.range().end()) {
       out->insert(Timestamp(intent.start_ts()));
     }
   }
-  return it->status();
+  return it.status();
 }
 
 absl::Status IntentFinder::AddRangeReaders(uint32_t kinds, const Touched& touched,
@@ -211,16 +211,16 @@ absl::StatusOr<bool> IntentFinder::AnyStoredPasses(Timestamp start_ts, Tag tag, 
   v1::WriteIntentRecord intent;
   for (const storage::SlotRange& span : slots_.ranges()) {
     const KeyRange range = storage::WrapRange(Tag::kWriteIntent, storage::LogicalRange(tag, span));
-    const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
-    for (; it->Valid(); it->Next()) {
+    storage::SkippingIterator it(reader_, range.begin, range.end);
+    for (; it.Valid(); it.Next()) {
       if (--*budget == 0) return true;
-      GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it->value(), &intent));
+      GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", it.value(), &intent));
       if (intent.start_ts() != start_ts.value()) continue;
-      GRAPHDB_ASSIGN_OR_RETURN(const storage::Unwrapped key, storage::UnwrapKey(it->key()));
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::Unwrapped key, storage::UnwrapKey(it.key()));
       GRAPHDB_ASSIGN_OR_RETURN(const bool passes, test(key.logical_key, intent));
       if (passes) return true;
     }
-    GRAPHDB_RETURN_IF_ERROR(it->status());
+    GRAPHDB_RETURN_IF_ERROR(it.status());
   }
   return false;
 }
@@ -294,9 +294,9 @@ absl::Status IntentFinder::AddListedWriters(Timestamp read_ts, const std::vector
       bool writes = WritesInto(record, range);
       if (record.has_pieces() && (record.kinds() & BitOf(WriteKind(range.begin))) != 0) {
         const KeyRange wrapped = storage::WrapRange(Tag::kWriteIntent, range);
-        const std::unique_ptr<env::KvIterator> it = reader_.Iterate(wrapped.begin, wrapped.end);
-        writes = it->Valid();
-        GRAPHDB_RETURN_IF_ERROR(it->status());
+        storage::SkippingIterator it(reader_, wrapped.begin, wrapped.end);
+        writes = it.Valid();
+        GRAPHDB_RETURN_IF_ERROR(it.status());
       }
       if (!writes) continue;
       out->insert(Timestamp(record.txn().start_ts()));

@@ -1,5 +1,8 @@
 #include "prod/rocks/iterator_pool.h"
 
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -33,6 +36,9 @@ class IteratorPool::Iterator final : public env::KvIterator {
  public:
   Iterator(IteratorPool* pool, absl::string_view lower, absl::string_view upper)
       : pool_(pool), cursor_(pool->Take(IsWithinPrefix(lower, upper))), it_(*cursor_->iterator) {
+    // Counting slows a seek, so the lookup of a version by an element's id goes without it.
+    counts_ = !cursor_->by_prefix || lower.size() != kElementPrefixBytes + sizeof(uint64_t) ||
+              upper.size() != lower.size() + 1;
     cursor_->lower.assign(lower.data(), lower.size());
     cursor_->upper.assign(upper.data(), upper.size());
     cursor_->bound = cursor_->upper;
@@ -43,22 +49,38 @@ class IteratorPool::Iterator final : public env::KvIterator {
   void Seek(absl::string_view key) override {
     key = std::max<absl::string_view>(key, cursor_->lower);
     beyond_ = key >= cursor_->upper;
-    if (!beyond_) it_.Seek(ToSlice(key));
+    passed_deletions_ = 0;
+    if (!beyond_) Move([&] { it_.Seek(ToSlice(key)); });
   }
   bool Valid() const override { return !beyond_ && it_.Valid(); }
   void Next() override {
     GRAPHDB_CHECK(Valid());
-    it_.Next();
+    Move([this] { it_.Next(); });
   }
   absl::string_view key() const override { return ToView(it_.key()); }
   absl::string_view value() const override { return ToView(it_.value()); }
   absl::Status status() const override { return ToStatus(it_.status()); }
+  uint64_t passed_deletions() const override { return passed_deletions_; }
 
  private:
+  // RocksDB keeps these counters for each thread.
+  template <typename F>
+  void Move(F move) {
+    if (!counts_) return move();
+    const uint64_t& deletions = rocksdb::get_perf_context()->internal_delete_skipped_count;
+    const uint64_t before = deletions;
+    rocksdb::SetPerfLevel(rocksdb::kEnableCount);
+    move();
+    rocksdb::SetPerfLevel(rocksdb::kDisable);
+    passed_deletions_ = deletions - before;
+  }
+
   IteratorPool* const pool_;
   std::unique_ptr<Cursor> cursor_;
   WatchedIterator& it_;
   bool beyond_ = false;
+  bool counts_ = false;
+  uint64_t passed_deletions_ = 0;
 };
 
 IteratorPool::IteratorPool(rocksdb::DB& db, const rocksdb::Snapshot* snapshot)

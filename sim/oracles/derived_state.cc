@@ -14,6 +14,7 @@
 #include "core/txn/leader/shard_leader.h"
 #include "sim/env/engine_store.h"
 #include "sim/oracles/cache_check.h"
+#include "sim/oracles/dead_span_check.h"
 #include "sim/oracles/hold_watch.h"
 #include "sim/oracles/image_check.h"
 #include "sim/oracles/index_check.h"
@@ -117,6 +118,7 @@ class DerivedState::Impl {
   std::map<ShardId, LogIndex> applied_;  // by any replica
   std::set<ElementId> node_ids_;         // all that have been written
   int64_t versions_ = 0;                 // likewise
+  int64_t span_credit_ = kFirstCredit;   // in spans and entries; each event adds one
   int64_t credit_ = kFirstCredit;        // in events
   int64_t events_since_audit_ = 0;
   std::pair<const image::GraphImage*, int64_t> last_image_;  // with versions_ when it was checked
@@ -266,6 +268,10 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
     });
   }
   if (all) Report(id, CheckCachedRecords(*engine, memory.records));
+  if (all || span_credit_ >= 0) {
+    Report(id, CheckDeadSpans(*engine, *memory.records.dead_spans(), world_.options().shards,
+                              &span_credit_));
+  }
   watched.written_nodes.clear();
   watched.written_lists.clear();
   node.VisitGroups([&](const cluster::GroupView& view) {
@@ -297,6 +303,7 @@ void DerivedState::Impl::CheckStoredIndexes(NodeId id, const cluster::Node& node
 
 MaybeViolation DerivedState::Impl::AfterEvent() {
   ++credit_;
+  ++span_credit_;
   ++events_since_audit_;
   const ActorId actor = world_.loop().last_ran();
   cluster::Node* const node = IsNodeActor(actor) ? Running(NodeOf(actor)) : nullptr;

@@ -121,6 +121,7 @@ absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batc
       *known = op.kind == env::KvBatch::Kind::kPut ? std::optional(op.value) : std::nullopt;
     }
   }
+  dead_spans_.OnBatch(batch);
   absl::Status status = engine_.Write(shard, index, std::move(batch));
   if (!status.ok()) Clear();
   return status;

@@ -4,7 +4,8 @@
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at
 // their end, and the cache remembers from which number on the series has no record.
-// RelationshipBounds does the same for the ids of new relationships.
+// RelationshipBounds does the same for the ids of new relationships, and DeadSpans for the ranges
+// that reads have found dead.
 //
 // Invariants:
 //   1. Get and Iterate return what the engine would. Every write of the node passes through here.
@@ -21,6 +22,7 @@
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/relationship_bounds.h"
 #include "core/env/kv_engine.h"
+#include "core/storage/dead_spans.h"
 
 namespace graphdb::cluster {
 
@@ -38,6 +40,7 @@ class RecordCache final : public env::KvEngine {
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
+  storage::DeadSpans* dead_spans() const override { return &dead_spans_; }
   std::unique_ptr<env::KvReader> Snapshot() override { return engine_.Snapshot(); }
   void RequestFlush(Done done) override { engine_.RequestFlush(std::move(done)); }
   void SetDurableListener(DurableListener listener) override {
@@ -47,9 +50,11 @@ class RecordCache final : public env::KvEngine {
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override {
+    dead_spans_.BeginIngestion();
     engine_.Ingest(shard, index, std::move(load),
                    [this, done = std::move(done)](absl::Status status) mutable {
                      Clear();
+                     dead_spans_.EndIngestion();
                      done(std::move(status));
                    });
   }
@@ -67,6 +72,7 @@ class RecordCache final : public env::KvEngine {
   // By key without its number. Unset until a search has found the end of the series.
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
   mutable RelationshipBounds relationships_;
+  mutable storage::DeadSpans dead_spans_;
 };
 
 }  // namespace graphdb::cluster

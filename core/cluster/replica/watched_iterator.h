@@ -31,6 +31,7 @@ class WatchedIterator final : public env::KvIterator {
   absl::string_view key() const override { return inner_->key(); }
   absl::string_view value() const override { return inner_->value(); }
   absl::Status status() const override { return inner_->status(); }
+  uint64_t passed_deletions() const override { return inner_->passed_deletions(); }
 
  private:
   const std::unique_ptr<env::KvIterator> inner_;

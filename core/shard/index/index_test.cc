@@ -13,6 +13,7 @@
 #include "core/shard/planted.h"
 #include "core/shard/stored_read.h"
 #include "core/shard/testing/machine.h"
+#include "core/storage/dead_spans.h"
 
 namespace graphdb::shard {
 namespace {
@@ -56,7 +57,9 @@ class CountingReader final : public env::KvReader {
                                            absl::string_view upper) const override {
     return std::make_unique<Iterator>(reader_.Iterate(lower, upper), &steps);
   }
+  storage::DeadSpans* dead_spans() const override { return spans; }
   mutable size_t steps = 0;
+  storage::DeadSpans* spans = nullptr;
 
  private:
   struct Iterator final : env::KvIterator {
@@ -243,6 +246,27 @@ TEST_F(IndexTest, SearchAndValidationDoNotGrowWithTheGraph) {
   EXPECT_EQ(changes.InFilters(Searched(1234, 1).read_filters()).value(), Finding::kUnchanged);
   EXPECT_TRUE(changes.InRanges({storage::NodeRange({Slot(0), Slot(kSlotCount - 1)})}).value());
   EXPECT_LT(reader.steps, 60u);
+}
+
+TEST_F(IndexTest, ASearchPassesSupersededValuesOnceAndInOnePage) {
+  Begin();
+  for (uint64_t age = 1; age <= 1000; ++age) m_.Commit(2 * age, 2 * age + 1, Put(1, "P", age));
+  storage::DeadSpans spans;
+  CountingReader reader(m_.engine());
+  reader.spans = &spans;
+  StoredRead read;
+  v1::NodeFilter& filter = *read.search.emplace().mutable_filter() = AgeIs(1);
+  filter.mutable_ranges(0)->set_end(AgeIs(5000).ranges(0).end());
+  read.search->set_limit(2);
+  for (const uint64_t ts : {3000, 3000, 1001}) {
+    const bool learned = spans.bytes() > 0 && ts == 3000;
+    reader.steps = 0;
+    const v1::SearchResult result = Read(reader, read, ts).search();
+    ASSERT_EQ(result.nodes_size(), 1);
+    EXPECT_EQ(result.nodes(0).version(), std::min<uint64_t>(ts, 2001));
+    EXPECT_EQ(reader.steps < 10, learned) << reader.steps;
+  }
+  EXPECT_GT(spans.bytes(), 0u);
 }
 
 TEST_F(IndexTest, MalformedFiltersAreRefused) {

@@ -1,9 +1,10 @@
-// VersionReader: reads versions of many keys of one range with a single iterator. Keys that are
-// asked for in ascending order and lie close together cost a step instead of a seek.
+// VersionReader: reads versions of many keys of one range. Keys that are asked for in ascending
+// order and lie close together cost a step instead of a seek, unless deleted keys lie between them.
 //
 // Not synchronized; the reader must not change meanwhile.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -42,18 +43,8 @@ class VersionReader {
 
   // Unset if the key has no version at or below `ts`, or that version is a tombstone.
   absl::StatusOr<std::optional<Live>> At(absl::string_view logical_key, Timestamp ts) {
-    std::string target = storage::VersionedKey(logical_key, ts);
-    if (it_ == nullptr || target < first_) {
-      // A new iterator is already at its lower bound, which saves a seek for the only key.
-      first_ = it_ == nullptr ? target : AllKeysOf(tag_).begin;
-      it_ = reader_.Iterate(first_, AllKeysOf(tag_).end);
-      if (first_ != target) it_->Seek(target);
-    } else if (target >= last_) {
-      AdvanceTo(*it_, target);
-    } else {
-      it_->Seek(target);
-    }
-    last_ = std::move(target);
+    MoveTo(logical_key, ts);
+    found_ts_ = Timestamp();
     GRAPHDB_RETURN_IF_ERROR(it_->status());
     absl::string_view found;
     Live live;
@@ -61,18 +52,46 @@ class VersionReader {
         found != logical_key) {
       return std::nullopt;
     }
+    found_ts_ = live.ts;
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it_->key(), it_->value()));
     if (tombstone) return std::nullopt;
     live.record = it_->value().substr(1);
     return live;
   }
 
+  // Of the version or tombstone that the last call has found; 0 if there was none.
+  Timestamp found_ts() const { return found_ts_; }
+
  private:
+  static constexpr int kNearSlotsMax = 64;
+  static constexpr uint64_t kDeletionsMax = 16;  // that a move may pass before stepping is given up
+
+  void MoveTo(absl::string_view logical_key, Timestamp ts) {
+    std::string target = storage::VersionedKey(logical_key, ts);
+    if (target == last_) return;
+    const bool is_near =
+        steps_ && it_ != nullptr && target > last_ &&
+        storage::SlotOfKey(target).value() - storage::SlotOfKey(last_).value() <= kNearSlotsMax;
+    if (is_near && is_wide_) {
+      AdvanceTo(*it_, target);
+    } else {
+      it_.reset();  // the engine can reuse it
+      it_ =
+          reader_.Iterate(target, is_near ? AllKeysOf(tag_).end
+                                          : storage::VersionedKey(logical_key, Timestamp()) + '\0');
+    }
+    is_wide_ = is_near;
+    if (it_->passed_deletions() > kDeletionsMax) steps_ = false;
+    last_ = std::move(target);
+  }
+
   const env::KvReader& reader_;
   const storage::Tag tag_;
   std::unique_ptr<env::KvIterator> it_;
-  std::string first_;  // the iterator's lower bound
-  std::string last_;   // the iterator is at the first key from this one on
+  bool is_wide_ = false;  // otherwise the iterator ends after the versions of one key
+  bool steps_ = true;
+  std::string last_;  // the iterator is at the first key from this one on
+  Timestamp found_ts_;
 };
 
 }  // namespace graphdb::shard

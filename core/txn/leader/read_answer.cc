@@ -6,6 +6,7 @@
 
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/storage/dead_spans.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::txn {
@@ -30,6 +31,7 @@ class MeteredReader final : public env::KvReader {
     Step();
     return std::make_unique<Iterator>(*this, inner_.Iterate(lower, upper));
   }
+  storage::DeadSpans* dead_spans() const override { return inner_.dead_spans(); }
   bool exhausted() const { return entries_left_ < 0; }
 
  private:
@@ -50,6 +52,7 @@ class MeteredReader final : public env::KvReader {
     absl::string_view key() const override { return inner_->key(); }
     absl::string_view value() const override { return inner_->value(); }
     absl::Status status() const override { return cut_ ? Exhausted() : inner_->status(); }
+    uint64_t passed_deletions() const override { return cut_ ? 0 : inner_->passed_deletions(); }
 
    private:
     const MeteredReader& meter_;
@@ -125,6 +128,32 @@ class VectorLoan {
   shard::VectorPartRef part_;
 };
 
+// A snapshot with a loan of the engine's dead spans.
+class SnapshotWithSpans final : public env::KvReader {
+ public:
+  explicit SnapshotWithSpans(const LocalReplica& replica)
+      : snapshot_(replica.options().take_snapshot()),
+        lender_(replica.engine().dead_spans()),
+        spans_(lender_ == nullptr ? nullptr : lender_->Lend()) {}
+
+  absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
+    return snapshot_->Get(key);
+  }
+  std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
+                                           absl::string_view upper) const override {
+    return snapshot_->Iterate(lower, upper);
+  }
+  storage::DeadSpans* dead_spans() const override { return spans_.get(); }
+  void ReturnSpans() {
+    if (lender_ != nullptr) lender_->TakeBack(*spans_);
+  }
+
+ private:
+  const std::unique_ptr<env::KvReader> snapshot_;
+  storage::DeadSpans* const lender_;  // may be null
+  const std::unique_ptr<storage::DeadSpans> spans_;
+};
+
 // Everything that the worker uses.
 struct LargeRead {
   explicit LargeRead(VectorLoan loan) : vectors(std::move(loan)) {}
@@ -132,7 +161,7 @@ struct LargeRead {
   VectorLoan vectors;
   shard::StoredRead read;
   shard::ReadOptions options;
-  std::unique_ptr<env::KvReader> snapshot;
+  std::unique_ptr<SnapshotWithSpans> snapshot;
   std::unique_ptr<storage::AdjacencyCache> cache;
   std::unique_ptr<storage::NodeCache> nodes;  // may be null
 };
@@ -162,7 +191,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
   }
   GRAPHDB_COVER("txn.read_on_worker");
   const auto large = std::make_shared<LargeRead>(VectorLoan(replica, read));
-  large->snapshot = replica.options().take_snapshot();
+  large->snapshot = std::make_unique<SnapshotWithSpans>(replica);
   large->cache = replica.cache().Lend(read.ranges, ts);
   if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend();
   large->read = std::move(read);
@@ -178,6 +207,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
       [large, &cache = replica.cache(), nodes = replica.options().nodes] {
         cache.TakeBack(*large->cache);
         large->vectors.Return();
+        large->snapshot->ReturnSpans();
         if (nodes != nullptr) nodes->TakeBack(*large->nodes);
       }});
 }
