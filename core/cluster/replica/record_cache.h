@@ -4,8 +4,8 @@
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at
 // their end, and the cache remembers from which number on the series has no record.
-// RelationshipBounds does the same for the ids of new relationships, and TransientKeys shortens
-// the scans of intents.
+// RelationshipBounds does the same for the ids of new relationships, and DeadSpans for the ranges
+// that reads have found dead.
 //
 // Invariants:
 //   1. Get and Iterate return what the engine would. Every write of the node passes through here.
@@ -23,6 +23,7 @@
 #include "core/cluster/replica/relationship_bounds.h"
 #include "core/cluster/replica/transient_keys.h"
 #include "core/env/kv_engine.h"
+#include "core/storage/dead_spans.h"
 
 namespace graphdb::cluster {
 
@@ -40,6 +41,7 @@ class RecordCache final : public env::KvEngine {
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
+  storage::DeadSpans* dead_spans() const override { return &dead_spans_; }
   std::unique_ptr<env::KvReader> Snapshot() override { return engine_.Snapshot(); }
   void RequestFlush(Done done) override { engine_.RequestFlush(std::move(done)); }
   void SetDurableListener(DurableListener listener) override {
@@ -49,9 +51,11 @@ class RecordCache final : public env::KvEngine {
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override {
+    dead_spans_.BeginIngestion();
     engine_.Ingest(shard, index, std::move(load),
                    [this, done = std::move(done)](absl::Status status) mutable {
                      Clear();
+                     dead_spans_.EndIngestion();
                      done(std::move(status));
                    });
   }
@@ -73,6 +77,7 @@ class RecordCache final : public env::KvEngine {
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
   mutable RelationshipBounds relationships_;
   mutable TransientKeys transient_;
+  mutable storage::DeadSpans dead_spans_;
 };
 
 }  // namespace graphdb::cluster
