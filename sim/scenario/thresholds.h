@@ -33,7 +33,6 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"cached-records", 1, 8},
     {"cached-series", 2, 16},
     {"bound-scan-keys", 1, 2},
-    {"transient-keys", 1, 8},
     {"run-step-entries", 1, 8},
     {"restored-pass-shards", 1, 2},
     {"restored-step-rows", 2, 32},

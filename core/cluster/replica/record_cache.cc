@@ -58,10 +58,7 @@ bool IsCached(absl::string_view key) {
 std::unique_ptr<env::KvIterator> RecordCache::Iterate(absl::string_view lower,
                                                       absl::string_view upper) const {
   if (relationships_.IsAbsent(engine_, lower, upper)) return std::make_unique<env::EmptyIterator>();
-  const std::optional<storage::KeyRange> used = transient_.Narrow(engine_, lower, upper);
-  if (!used.has_value()) return engine_.Iterate(lower, upper);
-  if (used->begin.empty()) return std::make_unique<env::EmptyIterator>();
-  return engine_.Iterate(used->begin, used->end);
+  return engine_.Iterate(lower, upper);
 }
 
 absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view key) const {
@@ -111,13 +108,11 @@ void RecordCache::Clear() {
   records_.Clear();
   absent_from_.Clear();
   relationships_.Clear();
-  transient_.Clear();
 }
 
 absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   for (const env::KvBatch::Op& op : batch.ops()) {
     if (op.kind == env::KvBatch::Kind::kPut) relationships_.NotePut(op.key);
-    transient_.Note(op);
     if (op.kind == env::KvBatch::Kind::kDeleteRange) {
       if (!GRAPHDB_MUTANT("storage.records-survive-range")) records_.Clear();
     } else if (IsOfSeries(op.key)) {

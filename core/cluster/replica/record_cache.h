@@ -21,7 +21,6 @@
 
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/relationship_bounds.h"
-#include "core/cluster/replica/transient_keys.h"
 #include "core/env/kv_engine.h"
 #include "core/storage/dead_spans.h"
 
@@ -76,7 +75,6 @@ class RecordCache final : public env::KvEngine {
   // By key without its number. Unset until a search has found the end of the series.
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
   mutable RelationshipBounds relationships_;
-  mutable TransientKeys transient_;
   mutable storage::DeadSpans dead_spans_;
 };
 

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -113,55 +112,6 @@ TEST(RecordCacheTest, NewRequestsOfAKnownSessionAreNotLookedUp) {
   unseen.Put(key(3), "x");
   ASSERT_TRUE(engine.Write(ShardId(1), LogIndex(1), std::move(unseen)).ok());
   EXPECT_EQ(*cache.Get(key(3)), std::nullopt);
-}
-
-std::vector<std::string> KeysIn(const env::KvReader& reader, const storage::KeyRange& range) {
-  std::vector<std::string> keys;
-  for (const auto it = reader.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
-    keys.emplace_back(it->key());
-  }
-  return keys;
-}
-
-TEST(RecordCacheTest, ScansOfIntentsEqualThoseOfTheEngineHoweverManyThereAre) {
-  storage::MemoryKv engine;
-  RecordCache cache(engine);
-  Random random(1);
-  const auto any_key = [&](uint64_t among) {
-    const uint64_t number = 1 + random.Below(among);
-    return random.Below(2) == 0
-               ? shard::PreparedKey(ShardId(random.Below(2) == 0 ? 1 : 2), Timestamp(number))
-               : shard::WriteIntentKey(storage::NodeKey(ElementId(number)));
-  };
-  for (uint64_t step = 1; step <= 6000; ++step) {
-    env::KvBatch batch;
-    const uint64_t kind = random.Below(20);
-    if (kind < 9) batch.Put(any_key(12), "x");
-    if (kind > 9) batch.Delete(any_key(12));
-    if (kind == 9) {
-      const std::string key = any_key(12);
-      batch.DeleteRange(key, std::max(key + "z", any_key(12)));
-    }
-    for (size_t i = 0; step == 1000 && i < 5 * TransientKeys::kKeysMax; ++i) {
-      batch.Put(any_key(1'000'000), "x");
-    }
-    if (step == 1010) batch.DeleteRange("", "\xff");
-    ASSERT_TRUE(cache.Write(ShardId(1), LogIndex(step), std::move(batch)).ok());
-    const auto [lower, upper] = std::minmax({any_key(12), any_key(12)});
-    for (const storage::KeyRange& range : {{lower, upper}, shard::PreparedRange(ShardId(1))}) {
-      ASSERT_EQ(KeysIn(cache, range), KeysIn(engine, range)) << step;
-    }
-  }
-}
-
-TEST(RecordCacheTest, AShardWithoutPreparedTransactionsIsScannedOnce) {
-  storage::MemoryKv engine;
-  RecordCache cache(engine);
-  EXPECT_TRUE(KeysIn(cache, shard::PreparedRange(ShardId(1))).empty());
-  env::KvBatch unseen;
-  unseen.Put(shard::PreparedKey(ShardId(1), Timestamp(5)), "x");
-  ASSERT_TRUE(engine.Write(ShardId(1), LogIndex(1), std::move(unseen)).ok());
-  EXPECT_TRUE(KeysIn(cache, shard::PreparedRange(ShardId(1))).empty());
 }
 
 TEST(RecordCacheTest, TheStateOfAShardIsReadOnce) {
