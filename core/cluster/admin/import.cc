@@ -12,11 +12,12 @@
 #include "core/base/mutant.h"
 #include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/import_batch.h"
+#include "core/cluster/admin/import_inspect.h"
 #include "core/cluster/admin/import_rules.h"
+#include "core/cluster/admin/import_sorted.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/control/copy_state.h"
-#include "core/cluster/control/range_read.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
 #include "core/cluster/control/shard_control.h"
@@ -25,7 +26,6 @@
 #include "core/cluster/live/route.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/cluster_version.h"
-#include "core/shard/index/version_reader.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::cluster::admin {
@@ -38,6 +38,7 @@ using Progress = Task<absl::StatusOr<v1::ImportProgress>>;
 constexpr int kStepsMax = 32;
 // Leaves the oracle room above any imported timestamp.
 constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
+constexpr size_t kRowsNameBytesMax = 1024;  // import.name_bytes_max
 
 absl::Status ContendedError() {
   return absl::AbortedError("other requests keep changing the state of the import");
@@ -86,6 +87,7 @@ State End(const control::Context& context, v1::CopyState copy) {
   if (!sent.ok() && sent != ImportReplacedError()) co_return sent;
   if (copy.has_next_indexes() && !copy.aborted()) *copy.mutable_indexes() = copy.next_indexes();
   copy.clear_next_indexes();
+  copy.clear_rows_name();
   copy.set_phase(v1::COPY_IDLE);
   co_return co_await Store(context, std::move(copy));
 }
@@ -104,29 +106,10 @@ v1::ImportProgress ProgressOf(const v1::CopyState& copy, bool done) {
   progress.set_records_done(copy.records_done());
   progress.set_through(copy.through());
   progress.set_repairing(copy.unreadable());
+  progress.set_sorted(copy.sorted());
+  progress.set_versions_done(copy.versions_done());
+  if (!copy.rows_name().empty()) progress.set_rows_timestamp(copy.to_timestamp());
   return progress;
-}
-
-Task<absl::StatusOr<TargetFacts>> Inspect(control::JobRef job, v1::CopyState copy,
-                                          control::ControlReplies replies) {
-  TargetFacts target;
-  target.written = std::any_of(replies.begin(), replies.end(),
-                               [](const v1::ShardControlReply& reply) { return reply.written(); });
-  if (IsCopyOf(copy, target.written, job->request.import().begin()) || control::IsPartial(copy)) {
-    co_return target;
-  }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
-  v1::ReadRequest read;
-  read.set_read_ts(now.value());
-  storage::KeyRange nodes = shard::AllKeysOf(storage::Tag::kNode);
-  while (nodes.begin < nodes.end) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ReadRangeResult page,
-                                co_await control::ReadPage(job->context, read, &nodes));
-    if (!page.entries().empty()) co_return target;
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-  }
-  target.empty = true;
-  co_return target;
 }
 
 // Whether the replicas hold a graph with this digest, with every relationship stored completely.
@@ -152,6 +135,12 @@ absl::StatusOr<ImportPlan> PlanWithIndexes(const control::Context& context,
                                            const v1::CopyState& copy, const TargetFacts& target,
                                            const v1::ImportBegin& file,
                                            const v1::MetaStateView& meta) {
+  if (IsOfRows(file)) {
+    const std::string obstacle = ObstacleToRows(meta.cluster_version(), copy, target);
+    if (!obstacle.empty()) return absl::FailedPreconditionError(obstacle);
+    GRAPHDB_RETURN_IF_ERROR(CheckRowConstraints(meta.schema(), file.indexes()));
+    return ImportPlan::kReplace;
+  }
   if (!file.source_history().empty() && meta.cluster_version() < shard::kHistoryClusterVersion) {
     return control::Refuse(
         control::VersionRefusal(context,
@@ -167,15 +156,20 @@ absl::StatusOr<ImportPlan> PlanWithIndexes(const control::Context& context,
 // Stops client writes, and decides on the file now that the graph can no longer change.
 // `refusal` is set if the file is refused.
 State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
-  const v1::ImportBegin& file = job->request.import().begin();
+  v1::ImportBegin file = job->request.import().begin();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
                               co_await control::ControlUntil(job, StepOf(copy, v1::IMPORT_BLOCK),
                                                              control::NothingPrepared));
   if (control::AnyRefused(replies)) co_return ImportReplacedError();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target,
+                              co_await InspectTarget(job, copy, replies, file));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
+  // Rows have been refused below that version.
+  const bool takes_runs = job->context.options.tuning.sends_runs &&
+                          meta.cluster_version() >= shard::kSortedImportClusterVersion;
+  if (!takes_runs && !IsOfRows(file)) file.clear_can_sort();
   absl::StatusOr<ImportPlan> plan = PlanWithIndexes(job->context, copy, target, file, meta);
-  if (plan.ok() && *plan != ImportPlan::kNothing) {
+  if (plan.ok() && *plan != ImportPlan::kNothing && !IsOfRows(file)) {
     copy.clear_next_indexes();
     const bool drops = !copy.indexes().indexes().empty() && !GRAPHDB_MUTANT("rule-M6.import-drops");
     if (file.has_indexes() || drops) *copy.mutable_next_indexes() = file.indexes();
@@ -195,6 +189,7 @@ State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
   if (*plan == ImportPlan::kReplace) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
     copy.set_floor(now.value());
+    if (IsOfRows(file)) file.set_to_timestamp(now.value());
   }
   co_return co_await Store(job->context, Accept(std::move(copy), *plan, target, file));
 }
@@ -208,22 +203,34 @@ State Prepare(const control::Context& context, v1::CopyState copy) {
 
 // Refuses a file without disturbing clients. Block decides again.
 Task<absl::StatusOr<ImportPlan>> Preview(control::JobRef job, v1::CopyState copy) {
+  const v1::ImportBegin& file = job->request.import().begin();
+  // Unlike a file, rows never take over: the other import may be about to fill the database.
+  if (IsOfRows(file) && copy.phase() != v1::COPY_IDLE) {
+    co_return absl::FailedPreconditionError(kOtherImportObstacle);
+  }
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
                               co_await control::ControlAll(job->context, nothing));
-  for (const v1::ShardControlReply& reply : replies) {
-    if (reply.live().role().mode() == v1::LIVE_NONE) continue;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target,
+                              co_await InspectTarget(job, copy, replies, file));
+  if (target.migrates && !IsOfRows(file)) {
     co_return absl::UnavailableError("a live migration is starting or ending");
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const TargetFacts target, co_await Inspect(job, copy, replies));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
-  co_return PlanWithIndexes(job->context, copy, target, job->request.import().begin(), meta);
+  co_return PlanWithIndexes(job->context, copy, target, file, meta);
 }
 
 absl::Status CheckBegin(const v1::ImportBegin& file) {
   const auto is_id = [](const std::string& id) {
     return id.size() == 32 && std::all_of(id.begin(), id.end(), absl::ascii_isxdigit);
   };
+  if (IsOfRows(file)) {
+    const bool valid = is_id(file.snapshot_id()) && file.rows_name().size() <= kRowsNameBytesMax;
+    return valid ? absl::OkStatus()
+                 : absl::InvalidArgumentError(absl::StrCat(
+                       "rows need a snapshot_id of 32 hex digits and a name of at most ",
+                       kRowsNameBytesMax, " bytes (import.name_bytes_max)"));
+  }
   if (!is_id(file.source_cluster()) || !is_id(file.snapshot_id())) {
     return absl::InvalidArgumentError("source_cluster and snapshot_id must be 32 hex digits");
   }
@@ -267,6 +274,8 @@ State Undo(control::JobRef job, v1::CopyState copy) {
   }
   copy.clear_partial_through();
   copy.clear_records_done();
+  copy.clear_sorted();
+  copy.clear_versions_done();
   copy.clear_clear();
   copy.clear_unreadable();
   copy.set_aborted(true);
@@ -290,12 +299,15 @@ State FinishAbort(control::JobRef job, v1::CopyState copy) {
 Progress Begin(control::JobRef job) {
   const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
-  GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(job->request.import().begin()));
+  const v1::ImportBegin& file = job->request.import().begin();
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckBegin(file));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role, co_await live::ConfirmedRole(context));
-  if (role.role() != v1::MigrationRoute::NONE) co_return co_await live::ImportByFollowing(job);
-  if (job->request.import().begin().has_indexes()) {
-    const uint32_t needed =
-        schema::VersionFor(schema::FromProto(job->request.import().begin().indexes()));
+  if (role.role() != v1::MigrationRoute::NONE) {
+    if (IsOfRows(file)) co_return absl::FailedPreconditionError("a live migration is running");
+    co_return co_await live::ImportByFollowing(job);
+  }
+  if (file.has_indexes() && !IsOfRows(file)) {
+    const uint32_t needed = schema::VersionFor(schema::FromProto(file.indexes()));
     GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context, needed)).status());
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
@@ -316,6 +328,7 @@ Progress Begin(control::JobRef job) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const ImportPlan plan, co_await Preview(job, copy));
       if (plan == ImportPlan::kNothing && idle) co_return ProgressOf(copy, true);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+      copy.set_rows_name(file.rows_name());
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
       took_over = copy.run() == run;
     } else if (copy.phase() == v1::COPY_BLOCKING) {
@@ -326,6 +339,29 @@ Progress Begin(control::JobRef job) {
     } else {
       co_return ProgressOf(copy, idle);
     }
+  }
+  co_return ContendedError();
+}
+
+// Processes that load the same rows share a run, so another one may have stored the batch.
+Progress SortedBatch(control::JobRef job) {
+  const v1::ImportBatch& batch = job->request.import().batch();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(job->context));
+  const uint64_t token = copy.token();
+  for (int step = 0; step < kStepsMax; ++step) {
+    const bool accepted = copy.phase() != v1::COPY_BLOCKING && copy.phase() != v1::COPY_PREPARING;
+    if (copy.run() != job->request.import().run() || copy.token() != token || copy.aborted() ||
+        !accepted) {
+      co_return ImportReplacedError();
+    }
+    if (batch.versions_done() != 0 && batch.versions_done() <= copy.versions_done()) {
+      co_return ProgressOf(copy, false);
+    }
+    if (copy.phase() != v1::COPY_RUNNING) co_return ImportReplacedError();
+    if (step == 0) GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreSortedBatch(job, copy));
+    copy.set_versions_done(batch.versions_done());
+    copy.set_records_done(batch.records_done());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Store(job->context, copy));
   }
   co_return ContendedError();
 }
@@ -351,6 +387,13 @@ Progress Batch(control::JobRef job) {
 State Commit(control::JobRef job, v1::CopyState copy) {
   const control::Context& context = job->context;
   GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_SEAL));
+  const bool of_rows = !copy.rows_name().empty();
+  if (of_rows) {
+    // A constraint that is added later cannot read the graph before the rows are visible.
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+    GRAPHDB_CO_RETURN_IF_ERROR(
+        CheckRowConstraints(meta.schema(), job->request.import().finish().constraints()));
+  }
   v1::MetaRequest raise;
   raise.mutable_raise_allocators()->set_timestamp(copy.to_timestamp());
   raise.mutable_raise_allocators()->set_id(job->request.import().finish().id_bound());
@@ -358,7 +401,8 @@ State Commit(control::JobRef job, v1::CopyState copy) {
   if (!raised.ok()) co_return raised.status();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp floor, co_await context.router.GetTimestamp());
   copy.set_floor(floor.value());
-  copy.set_through(copy.to_timestamp());
+  if (!of_rows) copy.set_through(copy.to_timestamp());
+  copy.clear_sorted();
   copy.clear_partial_through();
   copy.clear_unreadable();
   copy.set_phase(v1::COPY_ENDING);
@@ -380,6 +424,10 @@ Progress Finish(control::JobRef job) {
     }
     if (copy.phase() != v1::COPY_RUNNING) {
       co_return absl::FailedPreconditionError("the import has not begun");
+    }
+    if (!copy.rows_name().empty()) {
+      verified = job->request.import().finish().versions() == copy.versions_done();
+      if (!verified) co_return absl::DataLossError("the cluster has not received all rows");
     }
     if (!verified) {
       const std::string& digest = job->request.import().finish().digest();
@@ -410,6 +458,10 @@ Progress Abort(control::JobRef job) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await End(context, copy));
     } else if (copy.run() != run) {
       if (took_over) co_return ImportReplacedError();
+      const uint64_t only = job->request.import().abort_run();
+      if (only != 0 && only != copy.run()) co_return ProgressOf(copy, false);
+      // A sorted import has begun with an empty graph, which is quicker to return to.
+      if (copy.sorted()) copy.set_clear(true);
       // Once pages are removed, a repeated import cannot skip any record.
       copy.clear_records_done();
       copy.clear_snapshot_id();  // see IsAborting
@@ -422,10 +474,40 @@ Progress Abort(control::JobRef job) {
   co_return ContendedError();
 }
 
+Progress Inspect(control::JobRef job) {
+  // The leader of the meta group would do this a little later.
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await EndDecidedImport(job->context));
+  v1::ImportProgress progress;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(*progress.mutable_target(), co_await DescribeLoadTarget(job));
+  co_return progress;
+}
+
+// Turns each kind of beginning into `begin`, with only the fields that the kind has.
+absl::Status UnifyBegin(v1::ImportRequest* request) {
+  v1::ImportBegin begin;
+  if (request->has_begin_rows()) {
+    const v1::ImportBegin& rows = request->begin_rows();
+    if (!IsOfRows(rows)) return absl::InvalidArgumentError("rows need a name");
+    begin.set_rows_name(rows.rows_name());
+    begin.set_snapshot_id(rows.snapshot_id());
+    begin.set_can_sort(true);
+    *begin.mutable_indexes() = rows.indexes();
+  } else if (request->has_begin() || request->has_begin_with_indexes()) {
+    begin = request->has_begin() ? request->begin() : request->begin_with_indexes();
+    begin.clear_rows_name();
+    if (begin.delta()) begin.clear_can_sort();
+  } else {
+    return absl::OkStatus();
+  }
+  *request->mutable_begin() = std::move(begin);
+  return absl::OkStatus();
+}
+
 Progress Run(const control::JobRef& job) {
   const v1::ImportRequest& request = job->request.import();
   if (request.has_begin()) return Begin(job);
-  if (request.has_batch()) return Batch(job);
+  if (request.has_batch()) return request.batch().pages().empty() ? Batch(job) : SortedBatch(job);
+  if (request.has_inspect()) return Inspect(job);
   if (request.has_finish()) return Finish(job);
   return Abort(job);
 }
@@ -440,10 +522,7 @@ Task<absl::Status> EndDecidedImport(const control::Context& context) {
 }
 
 control::JobResult Import(control::JobRef job) {
-  if (job->request.import().has_begin_with_indexes()) {
-    v1::ImportBegin begin = job->request.import().begin_with_indexes();
-    *job->request.mutable_import()->mutable_begin() = std::move(begin);
-  }
+  GRAPHDB_CO_RETURN_IF_ERROR(UnifyBegin(job->request.mutable_import()));
   const v1::ImportRequest& request = job->request.import();
   if (request.run() == 0 || request.step_case() == v1::ImportRequest::STEP_NOT_SET) {
     co_return absl::InvalidArgumentError("an import request needs a run and a step");

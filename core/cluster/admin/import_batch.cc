@@ -86,31 +86,15 @@ class Rounds {
   Round second_;
 };
 
-absl::Status CheckRecord(const storage::LogicalKey& key, const v1::StoredElement& element) {
-  if (key.tag == storage::Tag::kNode) {
-    GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(key.node, element.record()));
-    return graph::ValidateNode(node);
-  }
-  GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship relationship,
-                           storage::RelationshipFrom(element.key(), element.record()));
-  return graph::ValidateRelationship(relationship);
-}
-
 absl::Status CheckElement(const control::Context& context, const v1::CopyState& copy,
                           const v1::StoredElement& element) {
-  GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey key, storage::ParseLogicalKey(element.key()));
+  GRAPHDB_RETURN_IF_ERROR(storage::ParseLogicalKey(element.key()).status());
   if (!storage::IsElementKey(element.key())) {
     return absl::InvalidArgumentError("it is neither a node nor an out edge");
   }
-  if (element.timestamp() == 0 || element.timestamp() > copy.to_timestamp()) {
-    return absl::InvalidArgumentError(absl::StrCat("its timestamp is ", element.timestamp(),
-                                                   "; expected 1 to ", copy.to_timestamp()));
-  }
-  if (element.record().size() > context.options.tuning.commit_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("it takes ", element.record().size(),
-                                                   " bytes, more than txn.commit_bytes_max"));
-  }
-  if (!element.deleted()) return CheckRecord(key, element);
+  GRAPHDB_RETURN_IF_ERROR(
+      CheckBounds(BoundsOf(context, copy), element.timestamp(), element.record().size()));
+  if (!element.deleted()) return CheckRecord(element.key(), element.record());
   return copy.delta() ? absl::OkStatus()
                       : absl::InvalidArgumentError("a full snapshot has no deleted elements");
 }
@@ -135,13 +119,11 @@ absl::Status CheckBatch(const control::Context& context, const v1::CopyState& co
         element.key() < batch.range_end() &&
         (previous == nullptr ? batch.range_begin() <= element.key() : *previous < element.key());
     if (!copy.delta() && !ordered) status.Update(absl::InvalidArgumentError("it is out of order"));
-    if (!status.ok()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "cannot import ", storage::DescribeKey(element.key()), ": ", status.message()));
-    }
+    if (!status.ok()) return CannotImport(element.key(), status);
     previous = &element.key();
   }
-  return absl::OkStatus();
+  return copy.sorted() ? absl::InvalidArgumentError("a batch of a sorted import needs pages")
+                       : absl::OkStatus();
 }
 
 // The file does not say when an element was deleted. A relationship takes the earliest timestamp
@@ -183,6 +165,39 @@ Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState c
 }
 
 }  // namespace
+
+VersionBounds BoundsOf(const control::Context& context, const v1::CopyState& copy) {
+  return {.timestamp_min = copy.rows_name().empty() ? 1 : copy.to_timestamp(),
+          .timestamp_max = copy.to_timestamp(),
+          .bytes_max = context.options.tuning.commit_bytes_max};
+}
+
+absl::Status CheckBounds(const VersionBounds& bounds, uint64_t timestamp, size_t bytes) {
+  if (timestamp < bounds.timestamp_min || timestamp > bounds.timestamp_max) {
+    return absl::InvalidArgumentError(absl::StrCat("its timestamp is ", timestamp, "; expected ",
+                                                   bounds.timestamp_min, " to ",
+                                                   bounds.timestamp_max));
+  }
+  if (bytes <= bounds.bytes_max) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("it takes ", bytes, " bytes, more than txn.commit_bytes_max"));
+}
+
+absl::Status CheckRecord(absl::string_view key, absl::string_view record) {
+  if (storage::TagOfKey(key) == storage::Tag::kNode) {
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(parsed.node, record));
+    return graph::ValidateNode(node);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::Relationship relationship,
+                           storage::RelationshipFrom(key, record));
+  return graph::ValidateRelationship(relationship);
+}
+
+absl::Status CannotImport(absl::string_view key, const absl::Status& why) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("cannot import ", storage::DescribeKey(key), ": ", why.message()));
+}
 
 absl::Status ImportReplacedError() {
   return absl::FailedPreconditionError(

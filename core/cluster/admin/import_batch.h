@@ -13,6 +13,21 @@ namespace graphdb::cluster::admin {
 
 // Named limit "import.batch_elements_max".
 inline constexpr int kImportBatchElementsMax = 20'000;
+// Named limit "import.batch_pages_max".
+inline constexpr int kImportBatchPagesMax = 64;
+
+// What the versions of an import must satisfy.
+struct VersionBounds {
+  uint64_t timestamp_min = 0;
+  uint64_t timestamp_max = 0;
+  size_t bytes_max = 0;
+};
+VersionBounds BoundsOf(const control::Context& context, const v1::CopyState& copy);
+
+// These three are thread-safe. `key` of CheckRecord is that of a node or an out edge.
+absl::Status CheckBounds(const VersionBounds& bounds, uint64_t timestamp, size_t bytes);
+absl::Status CheckRecord(absl::string_view key, absl::string_view record);
+absl::Status CannotImport(absl::string_view key, const absl::Status& why);
 
 // Stores the batch of the job's request. kInvalidArgument if it is malformed, and
 // kFailedPrecondition if another import has taken over. Fills `written` and `removed`.

@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/copy_state.h"
+#include "core/graph/schema_proto.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -18,6 +20,10 @@ absl::Status RefuseDeltaWithoutBase(const v1::ImportBegin& file) {
 
 absl::StatusOr<ImportPlan> PlanForOtherGraph(const v1::CopyState& copy, const TargetFacts& target,
                                              const v1::ImportBegin& file) {
+  if (control::IsPartial(copy) && !copy.rows_name().empty()) {
+    return control::Refuse("the CSV import '", copy.rows_name(),
+                           "' is unfinished; run `graphdb-cli import --abort` first");
+  }
   if (control::IsPartial(copy)) {
     return control::Refuse("an import from cluster ", copy.source(),
                            " is unfinished, and the file is of ", "cluster ", file.source_cluster(),
@@ -54,7 +60,40 @@ absl::StatusOr<ImportPlan> PlanForOtherHistory(const v1::CopyState& copy,
                          "full snapshot with --force-consistency");
 }
 
+bool IsUnfinishedFile(const v1::CopyState& copy, const v1::ImportBegin& file) {
+  return control::IsPartial(copy) && copy.snapshot_id() == file.snapshot_id() &&
+         copy.to_timestamp() == file.to_timestamp();
+}
+
 }  // namespace
+
+std::string ObstacleToRows(uint32_t cluster_version, const v1::CopyState& copy,
+                           const TargetFacts& target) {
+  if (cluster_version < shard::kSortedImportClusterVersion) {
+    return absl::StrCat("the cluster is below version ", shard::kSortedImportClusterVersion);
+  }
+  if (control::IsPartial(copy)) return kOtherImportObstacle;
+  if (target.migrates) return "the database is part of a live migration";
+  if (target.written) return "clients have written to the database";
+  if (!target.empty) return "the database is not empty";
+  if (!copy.source().empty()) return "the database is a copy of another one";
+  if (target.read_only) return "the database is read-only";
+  return target.held ? "a backup, a change feed or a snapshot follows the database's changes" : "";
+}
+
+absl::Status CheckRowConstraints(const v1::Schema& schema, const v1::IndexDefinitions& checked) {
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (!graph::IsConstraint(index.definition())) continue;
+    const auto is_it = [&index](const v1::IndexDefinition& one) {
+      return graph::FromProto(one) == graph::FromProto(index.definition());
+    };
+    if (std::any_of(checked.indexes().begin(), checked.indexes().end(), is_it)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the constraint `", index.definition().name(),
+                     "` was created after the rows had been checked"));
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFacts& target,
                                       const v1::ImportBegin& file) {
@@ -91,21 +130,26 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
                            copy.through(), "; import a newer file, or add ",
                            "--force-consistency to go back to this one");
   }
-  return to <= copy.through() ? ImportPlan::kNothing : ImportPlan::kExtend;
+  if (to <= copy.through()) return ImportPlan::kNothing;
+  // What a sorted import has left is no graph that another file could extend.
+  const bool continues = file.can_sort() && IsUnfinishedFile(copy, file);
+  if (copy.sorted() && !continues && !GRAPHDB_MUTANT("rule-M9.other-file-starts-over")) {
+    return ImportPlan::kReplace;
+  }
+  return ImportPlan::kExtend;
 }
 
 v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& target,
                      const v1::ImportBegin& file) {
-  const bool resumes = plan == ImportPlan::kExtend && control::IsPartial(copy) &&
-                       copy.snapshot_id() == file.snapshot_id() &&
-                       copy.to_timestamp() == file.to_timestamp();
-  if (!resumes) copy.clear_records_done();
+  if (plan != ImportPlan::kExtend || !IsUnfinishedFile(copy, file)) copy.clear_records_done();
   if (plan == ImportPlan::kReplace) {
     // Readers must not take the removed graph for an empty one.
     if (IsCopyOf(copy, target.written, file) && copy.through() != 0) copy.set_unreadable(true);
     copy.set_clear(true);
     copy.clear_through();
     copy.clear_partial_through();
+    copy.set_sorted(file.can_sort());
+    copy.clear_versions_done();
   }
   copy.set_phase(v1::COPY_PREPARING);
   copy.set_source(file.source_cluster());

@@ -1,7 +1,10 @@
-// Decides whether a file may be imported into a cluster (rule M1).
+// Decides whether a file may be imported into a cluster (rules M1 and M9).
 //
 // Pure functions; thread-safe.
 #pragma once
+
+#include <cstdint>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "proto/shard.pb.h"
@@ -16,7 +19,21 @@ inline bool IsCopyOf(const v1::CopyState& copy, bool written, const v1::ImportBe
 struct TargetFacts {
   bool written = false;  // a client transaction has written to it
   bool empty = false;    // matters only if the graph is not a copy of the file's source
+  bool held = false;     // a backup, a change feed or a reader has a hold
+  bool read_only = false;
+  bool migrates = false;
 };
+
+// Whether the import is a bulk load of rows, which are no copy of another cluster.
+inline bool IsOfRows(const v1::ImportBegin& file) { return !file.rows_name().empty(); }
+
+inline constexpr char kOtherImportObstacle[] = "another import is unfinished";
+
+// Empty if a bulk load of rows would take nothing away from anybody.
+std::string ObstacleToRows(uint32_t cluster_version, const v1::CopyState& copy,
+                           const TargetFacts& target);
+// kFailedPrecondition if the schema has a constraint that is not among `checked`.
+absl::Status CheckRowConstraints(const v1::Schema& schema, const v1::IndexDefinitions& checked);
 
 enum class ImportPlan {
   kNothing,  // the copy already contains the file
@@ -29,7 +46,8 @@ enum class ImportPlan {
 absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFacts& target,
                                       const v1::ImportBegin& file);
 
-// The state in which the shards begin to copy. `plan` is kExtend or kReplace.
+// The state in which the shards begin to copy. `plan` is kExtend or kReplace. `file.can_sort` must
+// be false below kSortedImportClusterVersion.
 v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& target,
                      const v1::ImportBegin& file);
 

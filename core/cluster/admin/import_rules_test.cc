@@ -101,5 +101,46 @@ TEST(ImportRulesTest, ARepairHidesTheGraphWhileItIsReplaced) {
   EXPECT_FALSE(Accept({}, ImportPlan::kReplace, kEmpty, File(0, 15)).unreadable());
 }
 
+TEST(SortedImportRulesTest, OnlyTheSameFileContinuesASortedImport) {
+  v1::ImportBegin file = File(0, 10);
+  file.set_can_sort(true);
+  v1::CopyState copy = Accept({}, ImportPlan::kReplace, kEmpty, file);
+  copy.clear_clear();
+  copy.set_versions_done(7);
+  EXPECT_EQ(PlanImport(copy, kUnwritten, file).value(), ImportPlan::kExtend);
+  EXPECT_EQ(Accept(copy, ImportPlan::kExtend, kUnwritten, file).versions_done(), 7u);
+  EXPECT_EQ(PlanImport(copy, kUnwritten, File(0, 10)).value(), ImportPlan::kReplace);
+  EXPECT_FALSE(Accept(copy, ImportPlan::kReplace, kUnwritten, File(0, 10)).sorted());
+  file.set_to_timestamp(11);
+  EXPECT_EQ(PlanImport(copy, kUnwritten, file).value(), ImportPlan::kReplace);
+  EXPECT_EQ(Accept(copy, ImportPlan::kReplace, kUnwritten, file).versions_done(), 0u);
+}
+
+TEST(SortedImportRulesTest, RowsTakeNothingAway) {
+  constexpr TargetFacts kNew{.empty = true};
+  EXPECT_EQ(ObstacleToRows(10, {}, kNew), "");
+  EXPECT_NE(ObstacleToRows(9, {}, kNew), "");
+  EXPECT_NE(ObstacleToRows(10, CopyOf("a", 5), kNew), "");
+  EXPECT_NE(ObstacleToRows(10, CopyOf("", 0, 5), kNew), "");
+  for (const TargetFacts& target : {kUnwritten, kEmpty, TargetFacts{.empty = true, .held = true},
+                                    TargetFacts{.empty = true, .read_only = true},
+                                    TargetFacts{.empty = true, .migrates = true}}) {
+    EXPECT_NE(ObstacleToRows(10, {}, target), "");
+  }
+}
+
+TEST(SortedImportRulesTest, RowsMustHaveBeenCheckedAgainstEveryConstraint) {
+  v1::Schema schema;
+  v1::IndexDefinition* const definition = schema.add_indexes()->mutable_definition();
+  definition->set_name("email");
+  v1::IndexDefinitions checked;
+  *checked.add_indexes() = *definition;
+  EXPECT_TRUE(CheckRowConstraints(schema, {}).ok());
+  definition->set_unique(true);
+  EXPECT_THAT(CheckRowConstraints(schema, checked).message(), HasSubstr("`email`"));
+  *checked.add_indexes() = *definition;
+  EXPECT_TRUE(CheckRowConstraints(schema, checked).ok());
+}
+
 }  // namespace
 }  // namespace graphdb::cluster::admin

@@ -7,12 +7,22 @@
 #pragma once
 
 #include <functional>
+#include <utility>
 
 #include "absl/status/statusor.h"
+#include "core/base/status_macros.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::migrate {
 
 using AdminCall = std::function<absl::StatusOr<v1::AdminResponse>(v1::AdminRequest)>;
+
+inline absl::StatusOr<v1::ImportProgress> CallImport(const AdminCall& call,
+                                                     v1::ImportRequest request) {
+  v1::AdminRequest admin;
+  *admin.mutable_import() = std::move(request);
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call(std::move(admin)));
+  return response.import();
+}
 
 }  // namespace graphdb::migrate

@@ -12,13 +12,6 @@ storage::KeyRange WholeRange(storage::Tag tag) {
   return storage::LogicalRange(tag, {Slot(0), Slot(kSlotCount - 1)});
 }
 
-absl::StatusOr<v1::ImportProgress> CallImport(const AdminCall& call, v1::ImportRequest request) {
-  v1::AdminRequest admin;
-  *admin.mutable_import() = std::move(request);
-  GRAPHDB_ASSIGN_OR_RETURN(const v1::AdminResponse response, call(std::move(admin)));
-  return response.import();
-}
-
 }  // namespace
 
 absl::StatusOr<v1::ImportProgress> Importer::Send(v1::ImportRequest request) {
@@ -55,6 +48,7 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   begin->set_from_timestamp(header.from_seq.value());
   begin->set_to_timestamp(header.to_seq.value());
   begin->set_repair_to_digest(options_.repair_to_digest);
+  begin->set_can_sort(!header.delta && options_.sort.new_sorter != nullptr);
   if (!header.indexes.empty()) {
     *begin->mutable_indexes() = graph::ToProto(header.indexes);
     graph::GuardAnalyzerVersion(begin->mutable_indexes());
@@ -65,6 +59,9 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
   report_.begun = !progress.done();
   report_.repaired = progress.repairing();
   stored_before_ = progress.records_done();
+  if (report_.begun && progress.sorted() && options_.sort.new_sorter != nullptr) {
+    sorted_.emplace(call_, options_, progress);
+  }
   return absl::OkStatus();
 }
 
@@ -74,6 +71,7 @@ absl::Status Importer::OnRecord(const SnapshotRecord& record) {
     ++report_.records;
     return absl::OkStatus();
   }
+  if (sorted_.has_value()) return NoteCause(AddSorted(record));
   if (!delta_ && storage::TagOfKey(record.key) != section_) GRAPHDB_RETURN_IF_ERROR(EndSection());
   if (batch_.elements_size() >= options_.batch_elements || batch_bytes_ >= options_.batch_bytes) {
     GRAPHDB_RETURN_IF_ERROR(SendBatch(std::string(record.key)));
@@ -86,6 +84,38 @@ absl::Status Importer::OnRecord(const SnapshotRecord& record) {
   batch_bytes_ += record.key.size() + record.record.size();
   ++report_.records;
   return absl::OkStatus();
+}
+
+// The nodes of a file are in the order of their keys already.
+absl::Status Importer::AddSorted(const SnapshotRecord& record) {
+  ++report_.records;
+  if (storage::TagOfKey(record.key) == storage::Tag::kNode) {
+    return sorted_->upload.Add({.key = record.key, .ts = record.timestamp, .value = record.record});
+  }
+  if (std::exchange(section_, storage::Tag::kEdge) == storage::Tag::kNode) {
+    GRAPHDB_RETURN_IF_ERROR(sorted_->upload.Flush());
+  }
+  sorted_->entries.Clear();
+  sorted_->entries.Add(SplitElementKey(record.key), record.timestamp, record.record);
+  return sorted_->relationships.Add(sorted_->entries);
+}
+
+absl::Status Importer::SendSorted() {
+  VersionUpload& upload = sorted_->upload;
+  GRAPHDB_RETURN_IF_ERROR(sorted_->relationships.Finish());
+  GRAPHDB_RETURN_IF_ERROR(sorted_->relationships.Drain(
+      [&upload](const storage::VersionView& version) { return upload.Add(version); }));
+  GRAPHDB_RETURN_IF_ERROR(upload.Flush());
+  report_.skipped = upload.skipped();
+  report_.written = upload.written();
+  return absl::OkStatus();
+}
+
+absl::Status Importer::NoteCause(absl::Status status) {
+  if (status.ok()) return status;
+  cluster_error_ = sorted_->upload.error();
+  report_.sort_failed = cluster_error_.ok();
+  return status;
 }
 
 absl::Status Importer::SendBatch(std::string range_end) {
@@ -119,8 +149,12 @@ absl::Status Importer::EndSection() {
 
 absl::Status Importer::OnEnd(const SnapshotSummary& summary) {
   if (!report_.unneeded) {
-    if (!delta_ && section_ == storage::Tag::kNode) GRAPHDB_RETURN_IF_ERROR(EndSection());
-    GRAPHDB_RETURN_IF_ERROR(EndSection());
+    if (sorted_.has_value()) {
+      GRAPHDB_RETURN_IF_ERROR(NoteCause(SendSorted()));
+    } else {
+      if (!delta_ && section_ == storage::Tag::kNode) GRAPHDB_RETURN_IF_ERROR(EndSection());
+      GRAPHDB_RETURN_IF_ERROR(EndSection());
+    }
     v1::ImportRequest request;
     request.mutable_finish()->set_id_bound(summary.IdBound());
     if (!delta_) request.mutable_finish()->set_digest(summary.digest.exact.ToHex());

@@ -10,16 +10,23 @@
 // refused, until the import is run again or aborted. A rerun with the same file skips the records
 // that the cluster already has.
 //
-// Memory is bounded by one batch. Not synchronised.
+// With `sort.new_sorter`, a full file that replaces the cluster's graph is stored as table files.
+// Its nodes are sent as they are read, and its relationships after the footer, when they are
+// sorted.
+//
+// Memory is bounded by two batches and the sorters. Not synchronised.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/transfer/admin_call.h"
+#include "core/migrate/transfer/version_sorter.h"
+#include "core/migrate/transfer/version_upload.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::migrate {
@@ -31,16 +38,18 @@ struct ImportOptions {
   std::string repair_to_digest = {};
   int batch_elements = 4096;
   size_t batch_bytes = size_t{1} << 20;
+  SortOptions sort = {};
 };
 
 struct ImportReport {
-  bool begun = false;     // the cluster has accepted the file and stopped client writes
-  bool finished = false;  // the cluster serves the file's graph
-  bool unneeded = false;  // it did so before
-  bool followed = false;  // with `unneeded`: a live migration has brought the data
-  bool repaired = false;  // the graph differed from the file and was replaced
-  uint64_t records = 0;   // read from the file
-  uint64_t skipped = 0;   // of those, stored by an earlier run
+  bool begun = false;        // the cluster has accepted the file and stopped client writes
+  bool finished = false;     // the cluster serves the file's graph
+  bool unneeded = false;     // it did so before
+  bool followed = false;     // with `unneeded`: a live migration has brought the data
+  bool repaired = false;     // the graph differed from the file and was replaced
+  bool sort_failed = false;  // the error is a sorter's, so an import without one may succeed
+  uint64_t records = 0;      // read from the file
+  uint64_t skipped = 0;      // of those, stored by an earlier run
   uint64_t written = 0;
   uint64_t removed = 0;
   uint64_t through = 0;  // the source's timestamp up to which the copy is complete
@@ -60,10 +69,23 @@ class Importer final : public SnapshotSink {
   const absl::Status& cluster_error() const { return cluster_error_; }
 
  private:
+  struct Sorted {
+    Sorted(const AdminCall& call, const ImportOptions& options, const v1::ImportProgress& begun)
+        : relationships(options.sort.new_sorter), upload(call, options.run, options.sort, begun) {}
+
+    SortEntries entries;
+    VersionSorter relationships;
+    VersionUpload upload;
+  };
+
   absl::StatusOr<v1::ImportProgress> Send(v1::ImportRequest request);
   // In a full snapshot, the batch covers the keys from the end of the last batch to `range_end`.
   absl::Status SendBatch(std::string range_end);
   absl::Status EndSection();
+  absl::Status AddSorted(const SnapshotRecord& record);
+  absl::Status SendSorted();
+  // Records whether an error of the sorted path is the cluster's.
+  absl::Status NoteCause(absl::Status status);
 
   const AdminCall call_;
   const ImportOptions options_;
@@ -75,6 +97,7 @@ class Importer final : public SnapshotSink {
   std::string range_begin_;
   v1::ImportBatch batch_;
   size_t batch_bytes_ = 0;
+  std::optional<Sorted> sorted_;
 };
 
 // Removes what an unfinished import has written. `done` is false if there was none.

@@ -1,0 +1,65 @@
+// VersionSorter: puts the keys of an import into the order in which the shards store them.
+//
+// A relationship has three keys in three slots, so no order of the input spares this step. The key
+// space is divided among several sorters, which may work at the same time.
+//
+// Errors: those of env::Sorter; kDataLoss if the output is not the input.
+// Not synchronised. Different threads may fill different SortEntries.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "core/env/sorter.h"
+#include "core/migrate/snapshot_record.h"
+#include "core/storage/packed_versions.h"
+
+namespace graphdb::migrate {
+
+using SorterFactory = std::function<std::unique_ptr<env::Sorter>()>;
+
+// The keys and values of some elements.
+class SortEntries {
+ public:
+  // `record` is the stored form of the element (docs/formats/element.md).
+  void Add(const ElementKey& element, Timestamp ts, absl::string_view record);
+  void Clear();
+
+ private:
+  friend class VersionSorter;
+
+  void Put(absl::string_view key, Timestamp ts, absl::string_view value);
+
+  std::string bytes_;
+  std::string value_;
+  uint64_t checksum_ = 0;
+};
+
+class VersionSorter {
+ public:
+  using Visit = absl::FunctionRef<absl::Status(const storage::VersionView&)>;
+
+  explicit VersionSorter(const SorterFactory& new_sorter);
+
+  absl::Status Add(const SortEntries& entries);
+  // Ends the input.
+  absl::Status Finish();
+  // Visits the nodes, then the edges, then the records by id, each in the order of their keys.
+  // Call it once, after Finish.
+  absl::Status Drain(Visit visit);
+
+ private:
+  static constexpr size_t kPartsPerTag = 2;
+
+  static size_t PartOf(absl::string_view key);
+
+  std::array<std::unique_ptr<env::Sorter>, 3 * kPartsPerTag> parts_;
+  uint64_t checksum_ = 0;  // the sum over the entries that were added and not yet visited
+};
+
+}  // namespace graphdb::migrate
