@@ -17,6 +17,8 @@
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
 #include "prod/cli/csv_import/csv_import.h"
+#include "prod/cli/csv_import/import_method.h"
+#include "prod/cli/csv_import/scratch.h"
 #include "prod/cli/invocation.h"
 #include "prod/env/os_random.h"
 #include "prod/files/input_file.h"
@@ -30,6 +32,7 @@ namespace {
 
 struct ImportFlags {
   std::string file = "-";
+  std::string method = "auto";
   bool force = false;
   bool abort = false;
   CsvImportFlags csv;
@@ -140,6 +143,9 @@ ExitCode ReportFailure(const migrate::Importer& importer, const Input& input,
   } else {
     PrintError(prod::ToErrorInfo(cluster).message(), console);
   }
+  if (importer.report().sort_failed) {
+    console.err << "Set TMPDIR to a directory with more space, or pass --method batches.\n";
+  }
   if (importer.report().begun) {
     console.err << "The import is unfinished, and the cluster refuses writes until it ends. Run "
                    "it again to continue, or run `graphdb-cli import --abort`.\n";
@@ -189,7 +195,7 @@ ExitCode Abort(Invocation& call, const migrate::AdminCall& admin) {
   return kOk;
 }
 
-ExitCode Import(Invocation& call, const ImportFlags& flags) {
+ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method) {
   const Console& console = call.console();
   if (flags.abort && (flags.force || flags.file != "-")) {
     return Fail(kUsage, "--abort takes neither a file nor --force-consistency", console);
@@ -216,24 +222,39 @@ ExitCode Import(Invocation& call, const ImportFlags& flags) {
       options.repair_to_digest = verified->digest.exact.ToHex();
     }
   }
-  migrate::Importer importer(admin, std::move(options));
-  const absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &importer);
-  if (!summary.ok()) return ReportFailure(importer, input, summary.status(), console);
-  PrintReport(importer.report(), summary->header, call);
-  const bool compared = importer.report().unneeded && !summary->header.delta;
+  if (method != ImportMethod::kBatches && CheckScratchDirectory().ok()) {
+    options.sort = ScratchSortOptions();
+  }
+  std::optional<migrate::Importer> importer(std::in_place, admin, options);
+  absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &*importer);
+  if (importer->report().sort_failed && input.repeatable()) {
+    PrintError(absl::StrCat("note: starting over without sorting, which is slower: ",
+                            summary.status().message()),
+               console);
+    options.run = prod::Entropy64() | 1;
+    options.sort = {};
+    summary = input.Read("Importing", &importer.emplace(admin, options));
+  }
+  if (!summary.ok()) return ReportFailure(*importer, input, summary.status(), console);
+  PrintReport(importer->report(), summary->header, call);
+  const bool compared = importer->report().unneeded && !summary->header.delta;
   return flags.force && !compared ? CheckReplicas(client, console) : kOk;
 }
 
 // --format=json chooses the output, so with it the flags tell which input is meant.
 ExitCode Dispatch(Invocation& call, const ImportFlags& flags) {
-  if (call.flags().format != "csv" && flags.csv == CsvImportFlags()) return Import(call, flags);
+  const absl::StatusOr<ImportMethod> method = ParseImportMethod(flags.method);
+  if (!method.ok()) return Fail(kUsage, method.status().message(), call.console());
+  if (call.flags().format != "csv" && flags.csv == CsvImportFlags()) {
+    return Import(call, flags, *method);
+  }
   if (flags.force || flags.file != "-") {
     return Fail(kUsage,
                 "a CSV import takes its files from --nodes and --relationships, and has no "
                 "--force-consistency",
                 call.console());
   }
-  return flags.abort ? AbortCsvImport(call, flags.csv) : ImportCsv(call, flags.csv);
+  return flags.abort ? AbortCsvImport(call, flags.csv) : ImportCsv(call, flags.csv, *method);
 }
 
 }  // namespace
@@ -244,6 +265,8 @@ void AddImportCommand(CommandSet* set) {
       {"file", "The export, snapshot or delta (default: standard input)", &flags->file},
       {"--force-consistency",
        "Compare every replica with the file, and replace the graph if one differs", &flags->force},
+      {"--method", "How an empty database is filled: auto (the default), sorted or batches",
+       &flags->method, "METHOD"},
       {"--abort", "Remove what an unfinished import has written", &flags->abort}};
   for (Option& option : flags->csv.Options()) options.push_back(std::move(option));
   set->Add(
@@ -251,7 +274,8 @@ void AddImportCommand(CommandSet* set) {
        .summary = "Load CSV files, an export, a snapshot or a delta into a running cluster.",
        .details = "CSV files are added to the graph. Their headers are those of neo4j-admin\n"
                   "(id:ID,age:int), of Gremlin (~id,~label) or plain names (id,age and src,dst).\n"
-                  "Every row is checked before the first is written.\n\n"
+                  "Every row is checked before the first is written. An empty database takes\n"
+                  "100,000 rows or more as sorted tables, and refuses other writes meanwhile.\n\n"
                   "For an export, a snapshot or a delta, the cluster must be empty, or hold an\n"
                   "earlier copy of the same source and have no writes of its own. While that\n"
                   "import runs, writes are refused and reads see the earlier copy.\n\n"

@@ -14,6 +14,7 @@
 #include "core/base/status_macros.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/csv_import/batch_writer.h"
+#include "prod/cli/csv_import/bulk_load.h"
 #include "prod/cli/csv_import/file_set.h"
 #include "prod/cli/csv_import/ledger.h"
 #include "prod/cli/invocation.h"
@@ -155,14 +156,37 @@ struct Job {
   const csv::Ledger& ledger;
   const Console& console;
   std::array<client::Client*, csv::kLanes> clients = {};
+  std::string why_not_sorted = {};  // if sorted tables were tried
+};
+
+// Shows how many rows the cluster has.
+class RowProgress {
+ public:
+  explicit RowProgress(const Job& job)
+      : total_(job.summary.nodes + job.summary.relationships), err_(job.console.err) {}
+
+  // `skipped` of the rows were written by an earlier command.
+  void Update(uint64_t rows, uint64_t skipped) {
+    if (!progress_.has_value()) progress_.emplace("Importing", "rows");
+    progress_->Update(rows - skipped,
+                      static_cast<double>(rows - skipped) / static_cast<double>(total_ - skipped));
+    const uint64_t line = (rows - skipped) / std::max(total_ / 10, kRowsPerProgressLineMin);
+    if (terminal_ || std::exchange(line_, line) == line) return;
+    err_ << absl::StrCat("Importing: ", rows, " of ", total_, " rows, ", rows * 100 / total_,
+                         "%\n");
+  }
+
+ private:
+  const uint64_t total_;
+  const bool terminal_ = isatty(STDERR_FILENO) != 0;
+  std::ostream& err_;
+  std::optional<terminal::Progress> progress_;
+  uint64_t line_ = 0;
 };
 
 // Adds the rows that had been committed before to `skipped`.
 absl::Status WriteBatches(const Job& job, const csv::ImportState& state, uint64_t* skipped) {
-  const uint64_t total = job.summary.nodes + job.summary.relationships;
-  const uint64_t rows_per_line = std::max(total / 10, kRowsPerProgressLineMin);
-  const bool terminal = isatty(STDERR_FILENO) != 0;
-  terminal::Progress progress("Importing", "rows");
+  RowProgress progress(job);
   csv::BatchWriter writer(&job.ledger, job.clients);
   uint64_t written = 0;
   const auto wanted = [&state](uint64_t batch) { return !state.Has(batch); };
@@ -174,11 +198,7 @@ absl::Status WriteBatches(const Job& job, const csv::ImportState& state, uint64_
     }
     GRAPHDB_RETURN_IF_ERROR(writer.Write(std::move(batch)));
     written += rows;
-    progress.Update(written, static_cast<double>(written) / static_cast<double>(total - *skipped));
-    if (!terminal && written % rows_per_line < rows) {
-      job.console.err << absl::StrCat("Importing: ", *skipped + written, " of ", total, " rows, ",
-                                      (*skipped + written) * 100 / total, "%\n");
-    }
+    progress.Update(*skipped + written, *skipped);
     return absl::OkStatus();
   };
   GRAPHDB_RETURN_IF_ERROR(job.files.Convert(job.ledger.first_id(), wanted, write));
@@ -214,7 +234,38 @@ absl::StatusOr<uint64_t> WriteAll(const Job& job, csv::ImportState state) {
   }
 }
 
-ExitCode Load(Invocation& call, Job job) {
+// Unset if transactions must import the rows.
+std::optional<ExitCode> LoadSorted(Invocation& call, Job* job) {
+  client::Client* const client = call.Connect({.long_running = true});
+  if (client == nullptr) return kUsage;
+  migrate::RowLoadResult result;
+  {
+    RowProgress progress(*job);
+    result = csv::BulkLoad({job->files, job->summary, job->ledger.first_id(), job->ledger.name(),
+                            client, [&progress](uint64_t rows) { progress.Update(rows, 0); }});
+  }
+  using Outcome = migrate::RowLoadResult::Outcome;
+  if (result.outcome == Outcome::kLoaded) {
+    return PrintResult(call, job->summary, "imported", result.skipped);
+  }
+  if (result.outcome == Outcome::kDeclined) {
+    job->why_not_sorted = prod::ToErrorInfo(result.status).message();
+    return std::nullopt;
+  }
+  const ExitCode code = ReportFailure(result.status, job->console);
+  if (result.outcome == Outcome::kUnfinished) {
+    job->console.err << "The import is unfinished, and the cluster refuses writes until it ends. "
+                        "Run the same command again to continue it, or "
+                     << kAbortCommand << " to remove what it has written.\n";
+  } else if (code == kUnavailable) {
+    job->console.err << "Run the command again when the cluster is available.\n";
+  } else {
+    job->console.err << "Nothing was written.\n";
+  }
+  return code;
+}
+
+ExitCode LoadInBatches(Invocation& call, Job job) {
   for (size_t lane = 0; lane < csv::kLanes; ++lane) {
     job.clients[lane] = call.Connect({.large_write = true, .number = lane});
     if (job.clients[lane] == nullptr) return kUsage;
@@ -230,6 +281,10 @@ ExitCode Load(Invocation& call, Job job) {
   if (state->phase == Phase::kFinished) {
     return PrintResult(call, job.summary, "unneeded",
                        job.summary.nodes + job.summary.relationships);
+  }
+  if (!job.why_not_sorted.empty()) {
+    PrintError("note: importing by transactions, which is slower: " + job.why_not_sorted,
+               job.console);
   }
   const absl::StatusOr<uint64_t> skipped = WriteAll(job, *state);
   if (skipped.ok()) return PrintResult(call, job.summary, "imported", *skipped);
@@ -266,7 +321,7 @@ std::vector<Option> CsvImportFlags::Options() {
           {"--dry-run", "Check the CSV files and write nothing", &dry_run}};
 }
 
-ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags) {
+ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags, ImportMethod method) {
   const Console& console = call.console();
   const absl::StatusOr<csv::FileOptions> options = FileOptionsOf(flags);
   const absl::StatusOr<std::vector<csv::Source>> sources =
@@ -285,7 +340,12 @@ ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags) {
   if (flags.dry_run) return PrintResult(call, *summary, "checked", 0);
   if (summary->nodes == 0) return PrintResult(call, *summary, "imported", 0);
   const csv::Ledger ledger = LedgerOf(*summary, *sources, flags.name);
-  return Load(call, {.files = files, .summary = *summary, .ledger = ledger, .console = console});
+  Job job{.files = files, .summary = *summary, .ledger = ledger, .console = console};
+  const bool large = summary->nodes + summary->relationships >= csv::kSortedRowsMin;
+  if (method == ImportMethod::kSorted || (method == ImportMethod::kAuto && large)) {
+    if (const std::optional<ExitCode> code = LoadSorted(call, &job)) return *code;
+  }
+  return LoadInBatches(call, std::move(job));
 }
 
 ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
@@ -295,6 +355,14 @@ ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
   if (flags != only_name) return Fail(kUsage, "--abort takes no CSV option but --name", console);
   client::Client* const client = call.Connect({.large_write = true});
   if (client == nullptr) return kUsage;
+  const auto print_removed = [&console](const std::string& name) {
+    console.out << "the unfinished import '" << EscapeControl(name) << "' was removed\n";
+    return kOk;
+  };
+  const absl::StatusOr<std::optional<std::string>> sorted =
+      csv::AbortBulkLoad(client, EscapeControl(flags.name));
+  if (!sorted.ok()) return ReportFailure(sorted.status(), console);
+  if (sorted->has_value()) return print_removed(**sorted);
   absl::StatusOr<std::vector<csv::Ledger>> found = csv::Ledger::FindUnfinished(client);
   if (!found.ok()) return Report(found.status(), console);
   std::erase_if(*found, [&flags](const csv::Ledger& ledger) {
@@ -311,7 +379,7 @@ ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
   for (const csv::Ledger& ledger : *found) {
     const absl::Status removed = ledger.Remove(client);
     if (!removed.ok()) return ReportFailure(removed, console);
-    console.out << "the unfinished import '" << EscapeControl(ledger.name()) << "' was removed\n";
+    print_removed(ledger.name());
   }
   return kOk;
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "prod/cli/command.h"
+#include "prod/cli/csv_import/import_method.h"
 
 namespace graphdb::cli {
 
@@ -26,7 +27,7 @@ struct CsvImportFlags {
   bool operator==(const CsvImportFlags&) const = default;
 };
 
-prod::ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags);
+prod::ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags, ImportMethod method);
 // Removes what an unfinished import has written.
 prod::ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags);
 

@@ -101,7 +101,8 @@ absl::StatusOr<Source> Source::Parse(Kind kind, const std::string& text) {
 FileSet::FileSet(const std::vector<Source>& sources, FileOptions options)
     : options_(std::move(options)),
       needs_ids_(sources.back().kind == Kind::kRelationships),
-      groups_(sources.size()) {
+      groups_(sources.size()),
+      numbers_(options_.ids_in_memory_max) {
   for (size_t i = 0; i < sources.size(); ++i) {
     groups_[i].source = sources[i];
     for (const std::string& path : sources[i].paths) {
@@ -162,7 +163,7 @@ absl::Status FileSet::ReadHeader(const Row& row, const prod::csv::Layout& layout
     AddSecondReading(*group);
   }
   return group->converter.emplace(source.kind, source.names, std::move(columns), options_.cells)
-      .Bind(&spaces_);
+      .Bind(&numbers_);
 }
 
 absl::Status FileSet::TakeRow(const Group& group, const prod::TextInput& file, const Row& row,
@@ -245,6 +246,7 @@ absl::Status FileSet::CheckGroup(size_t index, terminal::Progress* progress) {
                                                ") is reached; import the files in parts"))
             : group.converter->Check(row, static_cast<uint32_t>(summary_.nodes));
     if (!status.ok()) return AtRow(file, row, status);
+    if (!numbers_.status().ok()) return numbers_.status();
     if (&file != current) {
       progress->Restart(absl::StrCat("Checking file ", index + 1, " of ", groups_.size()));
       rows = 0;
@@ -272,42 +274,75 @@ absl::Status FileSet::CheckGroup(size_t index, terminal::Progress* progress) {
   return absl::OkStatus();
 }
 
+absl::Status FileSet::Explain(const NodeNumbers::LateFault& late) {
+  const Kind kind = late.fault == NodeNumbers::Fault::kTaken ? Kind::kNodes : Kind::kRelationships;
+  uint64_t rows_before = kind == Kind::kNodes ? late.position : late.position / 2;
+  for (Group& group : groups_) {
+    if (group.source.kind != kind) continue;
+    GRAPHDB_RETURN_IF_ERROR(ReadGroup(&group, [&](const prod::TextInput& file, const Row& row) {
+      if (rows_before-- > 0) return absl::OkStatus();
+      return AtRow(file, row, group.converter->IdError(row, late.fault, late.position % 2 == 1));
+    }));
+  }
+  return Changed("a file");
+}
+
 absl::StatusOr<Summary> FileSet::Check(terminal::Progress* progress) {
   StartFingerprint();
   for (size_t i = 0; i < groups_.size(); ++i) GRAPHDB_RETURN_IF_ERROR(CheckGroup(i, progress));
   summary_.fingerprint = fingerprint_;
+  GRAPHDB_ASSIGN_OR_RETURN(const NodeNumbers::LateFault late, numbers_.Finish());
+  if (late.fault != NodeNumbers::Fault::kNone) return Explain(late);
   return summary_;
+}
+
+absl::Status FileSet::Read(const std::function<absl::Status(RowBatch)>& take) {
+  StartFingerprint();
+  uint64_t nodes = 0;
+  uint64_t relationships = 0;
+  uint64_t number = 0;
+  RowBatch batch;
+  for (Group& group : groups_) {
+    uint64_t& rows = group.source.kind == Kind::kNodes ? nodes : relationships;
+    const RowHandler add = [&](const prod::TextInput& file, const Row& row) -> absl::Status {
+      if (number == cuts_.size()) return Changed(file.name());
+      if (batch.rows.empty()) {
+        batch = {number, group.source.kind, file.name(), rows, {}, {}, &*group.converter};
+        batch.rows.reserve(cuts_[number].rows);
+      }
+      batch.rows.push_back(row);
+      ++rows;
+      if (batch.rows.size() < cuts_[number].rows) return absl::OkStatus();
+      if (cuts_[number++].fingerprint != fingerprint_) return Changed(batch.file);
+      if (batch.kind == Kind::kRelationships) {
+        GRAPHDB_ASSIGN_OR_RETURN(batch.ends, numbers_.Ends(2 * batch.first, 2 * batch.rows.size()));
+      }
+      return take(std::exchange(batch, {}));
+    };
+    GRAPHDB_RETURN_IF_ERROR(ReadGroup(&group, add));
+    if (!batch.rows.empty()) return Changed(batch.file);
+  }
+  return fingerprint_ == summary_.fingerprint ? absl::OkStatus() : Changed("a file");
 }
 
 absl::Status FileSet::Convert(uint64_t first_id, const std::function<bool(uint64_t)>& wanted,
                               const std::function<absl::Status(Batch)>& take) {
-  StartFingerprint();
-  uint32_t nodes = 0;
-  uint64_t number = 0;
-  Batch batch;
-  bool converts = false;
-  for (Group& group : groups_) {
-    GRAPHDB_RETURN_IF_ERROR(ReadGroup(&group, [&](const prod::TextInput& file, const Row& row) {
-      if (number == cuts_.size()) return Changed(file.name());
-      if (batch.lines.empty()) {
-        batch.number = number;
-        batch.kind = group.source.kind;
-        batch.file = file.name();
-        converts = wanted(number);
-      }
-      batch.lines.push_back(row.line());
-      if (converts &&
-          !group.converter->Convert(row, nodes, first_id, batch.request.add_ops()).ok()) {
-        return Changed(file.name());
-      }
-      if (group.source.kind == Kind::kNodes) ++nodes;
-      if (batch.lines.size() < cuts_[number].rows) return absl::OkStatus();
-      if (cuts_[number++].fingerprint != fingerprint_) return Changed(batch.file);
-      return take(std::exchange(batch, {}));
-    }));
-    if (!batch.lines.empty()) return Changed(batch.file);
-  }
-  return fingerprint_ == summary_.fingerprint ? absl::OkStatus() : Changed("a file");
+  return Read([&](const RowBatch& rows) -> absl::Status {
+    Batch batch{rows.number, rows.kind, rows.file, {}, {}};
+    const bool converts = wanted(rows.number);
+    for (size_t i = 0; i < rows.rows.size(); ++i) {
+      batch.lines.push_back(rows.rows[i].line());
+      if (converts) GRAPHDB_RETURN_IF_ERROR(rows.Convert(i, first_id, batch.request.add_ops()));
+    }
+    return take(std::move(batch));
+  });
+}
+
+absl::Status RowBatch::Convert(size_t row, uint64_t first_id, v1::ElementOp* op) const {
+  const RowIds ids = kind == Kind::kNodes ? RowIds{.node = first_id + first + row}
+                                          : RowIds{.start = first_id + ends[2 * row],
+                                                   .end = first_id + ends[2 * row + 1]};
+  return converter->Convert(rows[row], ids, op).ok() ? absl::OkStatus() : Changed(file);
 }
 
 }  // namespace graphdb::cli::csv

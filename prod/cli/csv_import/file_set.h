@@ -1,11 +1,11 @@
 // FileSet: the CSV files of one import. It reads them twice: Check finds every bad row before
-// anything is written, and Convert then cuts the rows into batches.
+// anything is written, and Read then cuts the rows into batches.
 //
 // Invariants:
 //   1. Equal fingerprints mean equal batches with equal numbers. Resuming depends on this, so a
 //      change to the conversion or to the size of batches needs a new kBatchLayoutVersion.
 //   2. A batch holds rows of one file, and all nodes precede all relationships.
-//   3. Convert yields a batch only if the rows up to its end are those that Check has read.
+//   3. Read yields a batch only if the rows up to its end are those that Check has read.
 //
 // An export of APOC holds nodes and relationships, so each pass reads it once for either kind.
 //
@@ -50,6 +50,7 @@ struct FileOptions {
   CellOptions cells;
   std::optional<Type> id_type;
   bool skip_headers = false;  // each file after a source's first begins with a line to skip
+  size_t ids_in_memory_max = kIdsInMemoryMax;
 };
 
 struct Summary {
@@ -67,13 +68,29 @@ struct Batch {
   v1::BatchRequest request;     // one operation for each row; none if the batch is not wanted
 };
 
+// The rows of a batch before their conversion, which any thread may do while the FileSet exists.
+struct RowBatch {
+  // The node with the number N gets the id `first_id` + N.
+  absl::Status Convert(size_t row, uint64_t first_id, v1::ElementOp* op) const;
+
+  uint64_t number = 0;
+  Kind kind = Kind::kNodes;
+  std::string file;
+  uint64_t first = 0;  // the number of rows of this kind in earlier batches
+  std::vector<Row> rows;
+  std::vector<uint32_t> ends;  // the numbers of each relationship's start and end nodes
+  const RowConverter* converter = nullptr;
+};
+
 class FileSet {
  public:
   // `sources` has the nodes first.
   FileSet(const std::vector<Source>& sources, FileOptions options);
 
   absl::StatusOr<Summary> Check(terminal::Progress* progress);
-  // Passes every batch to `take`, and stops at its first error. Nodes get consecutive ids.
+  // Passes every batch to `take`, and stops at its first error.
+  absl::Status Read(const std::function<absl::Status(RowBatch)>& take);
+  // The same with the operations of the batches. Nodes get consecutive ids.
   absl::Status Convert(uint64_t first_id, const std::function<bool(uint64_t number)>& wanted,
                        const std::function<absl::Status(Batch)>& take);
 
@@ -105,13 +122,15 @@ class FileSet {
   // Makes sure that a group reads the relationships in the files of `nodes`.
   void AddSecondReading(const Group& nodes);
   absl::Status CheckGroup(size_t index, terminal::Progress* progress);
+  // Reads the files again, up to the row that has the fault.
+  absl::Status Explain(const NodeNumbers::LateFault& late);
   void Note(const Group& group, const prod::TextInput& file, absl::string_view text);
   void StartFingerprint();
 
   const FileOptions options_;
   const bool needs_ids_;
   std::deque<Group> groups_;  // grows while Check holds references into it
-  IdSpaces spaces_;
+  NodeNumbers numbers_;
   Hash128 fingerprint_;  // of what this pass has read
   std::vector<Cut> cuts_;
   Summary summary_;

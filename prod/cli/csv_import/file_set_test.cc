@@ -1,6 +1,7 @@
 // Reads small CSV files in many spellings, and compares the resulting operations or the error.
 #include "prod/cli/csv_import/file_set.h"
 
+#include <cstdlib>
 #include <fstream>
 
 #include "absl/strings/str_join.h"
@@ -34,14 +35,27 @@ std::string OpText(const v1::ElementOp& op) {
 
 class FileSetTest : public ::testing::Test {
  protected:
+  FileSetTest() { setenv("TMPDIR", folder_.c_str(), 1); }
+
   std::string Write(const std::string& name, const std::string& text) {
     std::ofstream(folder_ + name) << text;
     return folder_ + name;
   }
 
-  // The operations, with nodes numbered from 1, or the error.
+  // The operations, with nodes numbered from 1, or the error. They must not depend on whether the
+  // ids fit into memory.
   std::string ReadSources(const std::vector<Source>& sources) {
-    FileSet files(sources, options_);
+    if (between_passes_) return ReadWith(sources, options_);
+    FileOptions spilling = options_;
+    spilling.ids_in_memory_max = 1;
+    const std::string spilled = ReadWith(sources, spilling);
+    std::string read = ReadWith(sources, options_);
+    EXPECT_EQ(spilled, read);
+    return read;
+  }
+
+  std::string ReadWith(const std::vector<Source>& sources, const FileOptions& options) {
+    FileSet files(sources, options);
     terminal::Progress progress("", "", nullptr, {});
     const absl::StatusOr<Summary> summary = files.Check(&progress);
     if (!summary.ok()) return std::string(summary.status().message());
@@ -279,6 +293,21 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
   EXPECT_THAT(Read(":ID\n1\n", ":START_ID(P),:END_ID\n"), HasSubstr("has the column :ID(P)"));
   EXPECT_THAT(Read(":ID\n1\n", ":TYPE,:TYPE\n"), HasSubstr("has the same purpose"));
   EXPECT_THAT(Read(":ID\n1\n", "a,b\n"), HasSubstr("expected a header with the columns"));
+}
+
+TEST_F(FileSetTest, ResolvesManyEndsAndReportsTheFirstBadId) {
+  constexpr int kCount = 2500;
+  std::string nodes = ":ID\n";
+  std::string links = ":START_ID,:END_ID\n";
+  std::string expected;
+  for (int i = 0; i < kCount; ++i) {
+    absl::StrAppend(&nodes, "n", i, "\n");
+    absl::StrAppend(&links, "n", i * 7 % kCount, ",n", i, "\n");
+    absl::StrAppend(&expected, " ", i * 7 % kCount + 1, "-R-", i + 1, "{}");
+  }
+  EXPECT_THAT(Read(nodes, links), ::testing::EndsWith(expected));
+  EXPECT_THAT(Read(nodes, links + "n1,x\ny,n1\n"), HasSubstr("r.csv: line 2502, column 2"));
+  EXPECT_THAT(Read(nodes + "n9\nn0\n", links + "y,n1\n"), HasSubstr("n.csv: line 2502, column 1"));
 }
 
 TEST_F(FileSetTest, RowsAndBatchesAreBounded) {

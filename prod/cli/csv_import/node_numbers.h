@@ -1,38 +1,72 @@
-// NodeNumbers: finds a node's number within an import from the id that the files give it.
+// NodeNumbers: finds the nodes that the ends of relationships name, as numbers within an import.
 //
 // An id is kept as 96 bits of its hash, so a node takes 16 bytes in the table however long its id
 // is. Two of a billion ids collide with a probability below 10^-11, and are then refused as
 // duplicates.
 //
 // An id of several parts is found by those parts, and also by their concatenation, as in
-// neo4j-admin. Its node takes twice the space. Not synchronised.
+// neo4j-admin. Its node takes twice the space.
+//
+// If the table outgrows its budget, ids and ends go into a sorter instead, where each end follows
+// its id. Finish then resolves them, and only Finish reports faults.
+//
+// All nodes are added before the first end. Not synchronised.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/env/sorter.h"
+#include "prod/files/temp_scratch_file.h"
 
 namespace graphdb::cli::csv {
 
-// The ids of one id space.
+// Named limit "import.ids_in_memory_max". The table then takes 136 MiB.
+inline constexpr size_t kIdsInMemoryMax = 7'000'000;
+
 class NodeNumbers {
  public:
   using Id = absl::Span<const absl::string_view>;  // its parts
 
-  // The result of Find for a text that is the concatenation of more than one id.
-  static constexpr uint32_t kAmbiguous = UINT32_MAX;
+  struct Space {
+    uint64_t number = 0;
+    bool integers = false;  // 007 and 7 are the same id
+  };
+  enum class Fault : uint8_t {
+    kNone,
+    kTaken,      // an earlier node has the id
+    kMissing,    // no node has it
+    kAmbiguous,  // it is the concatenation of more than one id
+  };
+  struct LateFault {
+    Fault fault = Fault::kNone;
+    uint64_t position = 0;  // the number of the node for kTaken, and otherwise of the end
+  };
 
-  // In a space of integers, 007 and 7 are the same id.
-  explicit NodeNumbers(bool integers) : integers_(integers) {}
+  explicit NodeNumbers(size_t in_memory_max) : in_memory_max_(in_memory_max) {}
 
-  // Returns false if the id is taken.
-  bool Add(Id id, uint32_t number);
-  std::optional<uint32_t> Find(Id id) const;
+  // Ids without a space are in the space "". The first declaration of a name counts.
+  void DeclareSpace(const std::string& name, bool integers);
+  std::optional<Space> FindSpace(const std::string& name) const;
+
+  Fault AddNode(const Space& space, Id id, uint32_t number);
+  // Ends are numbered from 0, in the order of the calls.
+  Fault AddEnd(const Space& space, Id id);
+  // The first error of a temporary file. The object is useless after one.
+  const absl::Status& status() const { return status_; }
+
+  // Ends the input, and returns the first fault that has not been reported.
+  absl::StatusOr<LateFault> Finish();
+  // The numbers of the nodes at `count` consecutive ends. Requires Finish without a fault.
+  absl::StatusOr<std::vector<uint32_t>> Ends(uint64_t first, size_t count);
 
  private:
   struct Entry {
@@ -45,15 +79,29 @@ class NodeNumbers {
   struct EntryHash {
     size_t operator()(const Entry& entry) const { return entry.high; }
   };
+  using Table = absl::flat_hash_set<Entry, EntryHash>;
+  // In the sorter, the entries of one hash are in this order.
+  enum class Use : uint8_t { kId, kConcatenation, kEnd };
 
-  Entry EntryOf(Id id, uint32_t number) const;
+  static Entry EntryOf(const Space& space, Id id, uint32_t number);
+  void Spill();
+  void AddToSorter(const Entry& entry, Use use, uint64_t position);
+  // Adds the position and the node of each end to `resolved`.
+  absl::StatusOr<LateFault> Join(env::Sorter* resolved);
+  void AppendEnd(uint32_t number);
 
-  const bool integers_;
-  absl::flat_hash_set<Entry, EntryHash> entries_;
-  absl::flat_hash_set<Entry, EntryHash> concatenations_;  // of the ids of several parts
+  const size_t in_memory_max_;
+  std::map<std::string, Space> spaces_;
+  Table ids_;
+  Table concatenations_;  // of the ids of several parts
+  std::unique_ptr<env::Sorter> sorter_;
+  std::string key_;
+  uint64_t ends_ = 0;
+  // The node of each end, in four bytes: the first ones in the file, and the rest in memory.
+  prod::TempScratchFile file_;
+  uint64_t file_bytes_ = 0;
+  std::string tail_;
+  absl::Status status_;
 };
-
-// By name. Ids without a space are in the space "".
-using IdSpaces = std::map<std::string, NodeNumbers>;
 
 }  // namespace graphdb::cli::csv

@@ -59,19 +59,19 @@ RowConverter::IdColumns* RowConverter::IdColumnsOf(Role role) {
   return role == Role::kEnd ? &end_ : nullptr;
 }
 
-absl::Status RowConverter::Bind(IdSpaces* spaces) {
+absl::Status RowConverter::Bind(NodeNumbers* numbers) {
+  numbers_ = numbers;
   for (IdColumns* const id : {&id_, &start_, &end_}) {
     if (id->indexes.empty()) continue;
     const size_t i = id->indexes.front();
     const Column& column = columns_[i];
     if (id == &id_) {
       // The parts of an id are compared as text.
-      spaces->try_emplace(column.id_space,
-                          id->indexes.size() == 1 && column.type == Type::kInteger);
+      numbers->DeclareSpace(column.id_space,
+                            id->indexes.size() == 1 && column.type == Type::kInteger);
     }
-    const auto found = spaces->find(column.id_space);
-    if (found != spaces->end()) {
-      id->space = &found->second;
+    if (const std::optional<NodeNumbers::Space> found = numbers->FindSpace(column.id_space)) {
+      id->space = *found;
       continue;
     }
     return absl::DataLossError(
@@ -116,23 +116,33 @@ absl::Status RowConverter::CheckWidth(const Row& row) const {
   return absl::OkStatus();
 }
 
-absl::Status RowConverter::AddId(const Row& row, uint32_t number) {
-  if (id_.space->Add(CellsAt(row, id_.indexes), number)) return absl::OkStatus();
-  const std::string& space = columns_[id_.indexes.front()].id_space;
-  return Error(row, id_,
-               absl::StrCat("but an earlier node", SpaceText(space), " has the same id",
-                            space.empty() ? "; if files number their nodes separately, give each "
-                                            "an id space, as in id:ID(Person)"
-                                          : ""));
+absl::Status RowConverter::AddIds(const Row& row, uint32_t number) {
+  if (!id_.indexes.empty()) {
+    GRAPHDB_RETURN_IF_ERROR(
+        IdError(row, numbers_->AddNode(id_.space, CellsAt(row, id_.indexes), number)));
+  }
+  if (kind_ == Kind::kNodes) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(
+      IdError(row, numbers_->AddEnd(start_.space, CellsAt(row, start_.indexes))));
+  return IdError(row, numbers_->AddEnd(end_.space, CellsAt(row, end_.indexes)), /*at_end=*/true);
 }
 
-absl::StatusOr<uint32_t> RowConverter::FindNode(const Row& row, const IdColumns& id) const {
-  const std::optional<uint32_t> number = id.space->Find(CellsAt(row, id.indexes));
-  if (number == NodeNumbers::kAmbiguous) {
+absl::Status RowConverter::IdError(const Row& row, NodeNumbers::Fault fault, bool at_end) const {
+  if (fault == NodeNumbers::Fault::kNone) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
+  if (fault == NodeNumbers::Fault::kTaken) {
+    const std::string& space = columns_[id_.indexes.front()].id_space;
+    return Error(row, id_,
+                 absl::StrCat("but an earlier node", SpaceText(space), " has the same id",
+                              space.empty() ? "; if files number their nodes separately, give each "
+                                              "an id space, as in id:ID(Person)"
+                                            : ""));
+  }
+  const IdColumns& id = at_end ? end_ : start_;
+  if (fault == NodeNumbers::Fault::kAmbiguous) {
     return Error(row, id,
                  "which fits the ids of several nodes; give each part of the id its own column");
   }
-  if (number.has_value()) return *number;
   return Error(row, id,
                absl::StrCat("but no node", SpaceText(columns_[id.indexes.front()].id_space),
                             " of this import has that id"));
@@ -178,10 +188,10 @@ absl::Status RowConverter::ParseValue(const Row& row, size_t index, v1::Value* v
   return status.ok() ? status : Error(row, index, status.message());
 }
 
-absl::Status RowConverter::CheckSize(const Row& row, uint32_t number) {
+absl::Status RowConverter::CheckSize(const Row& row) const {
   if (Weight(row) * kGrowthMax <= prod::csv::kRowBytesMax) return absl::OkStatus();
   v1::ElementOp op;
-  GRAPHDB_RETURN_IF_ERROR(Convert(row, number, 0, &op));
+  GRAPHDB_RETURN_IF_ERROR(Convert(row, {}, &op));
   if (op.ByteSizeLong() <= prod::csv::kRowBytesMax) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(": the row's values take ", op.ByteSizeLong(),
                                           " bytes, which exceeds limit import.row_bytes_max (",
@@ -221,12 +231,8 @@ absl::Status RowConverter::CheckCell(const Row& row, size_t index) {
 absl::Status RowConverter::Check(const Row& row, uint32_t number) {
   GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
   for (size_t i = 0; i < columns_.size(); ++i) GRAPHDB_RETURN_IF_ERROR(CheckCell(row, i));
-  if (!id_.indexes.empty()) GRAPHDB_RETURN_IF_ERROR(AddId(row, number));
-  if (kind_ == Kind::kRelationships) {
-    GRAPHDB_RETURN_IF_ERROR(FindNode(row, start_).status());
-    GRAPHDB_RETURN_IF_ERROR(FindNode(row, end_).status());
-  }
-  return CheckSize(row, number);
+  GRAPHDB_RETURN_IF_ERROR(AddIds(row, number));
+  return CheckSize(row);
 }
 
 std::string RowConverter::FixTypes() {
@@ -244,20 +250,17 @@ std::string RowConverter::FixTypes() {
   return absl::StrJoin(inferred, ", ");
 }
 
-absl::Status RowConverter::Convert(const Row& row, uint32_t number, uint64_t first_id,
-                                   v1::ElementOp* op) {
+absl::Status RowConverter::Convert(const Row& row, const RowIds& ids, v1::ElementOp* op) const {
   GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
   v1::CreateNode* const node = kind_ == Kind::kNodes ? op->mutable_create_node() : nullptr;
   v1::CreateEdge* const edge = kind_ == Kind::kNodes ? nullptr : op->mutable_create_edge();
   if (node != nullptr) {
-    node->set_id(first_id + number);
+    node->set_id(ids.node);
     for (const std::string& label : names_) node->add_labels(label);
   } else {
     if (!names_.empty()) edge->set_type(names_.front());
-    GRAPHDB_ASSIGN_OR_RETURN(const uint32_t start, FindNode(row, start_));
-    GRAPHDB_ASSIGN_OR_RETURN(const uint32_t end, FindNode(row, end_));
-    edge->mutable_start()->set_id(first_id + start);
-    edge->mutable_end()->set_id(first_id + end);
+    edge->mutable_start()->set_id(ids.start);
+    edge->mutable_end()->set_id(ids.end);
   }
   for (size_t i = 0; i < columns_.size(); ++i) {
     const Role role = columns_[i].role;

@@ -1,0 +1,28 @@
+#include "prod/cli/csv_import/import_method.h"
+
+#include <future>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "prod/cli/csv_import/scratch.h"
+
+namespace graphdb::cli {
+
+absl::StatusOr<ImportMethod> ParseImportMethod(const std::string& text) {
+  if (text == "auto") return ImportMethod::kAuto;
+  if (text == "sorted") return ImportMethod::kSorted;
+  if (text == "batches") return ImportMethod::kBatches;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--method: got '", text, "', expected auto, sorted or batches"));
+}
+
+migrate::SortOptions ScratchSortOptions() {
+  migrate::SortOptions options;
+  options.new_sorter = NewScratchSorter;
+  options.background = [](std::function<void()> work) {
+    return [done = std::async(std::launch::async, std::move(work)).share()] { done.wait(); };
+  };
+  return options;
+}
+
+}  // namespace graphdb::cli

@@ -1,0 +1,22 @@
+// The flag --method of `import`, and the threads and files with which an import sorts.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "core/migrate/transfer/version_upload.h"
+
+namespace graphdb::cli {
+
+enum class ImportMethod : uint8_t {
+  kAuto,     // sorted tables, except for few CSV rows
+  kSorted,   // sorted tables if the database takes them
+  kBatches,  // transactions or small log entries
+};
+
+absl::StatusOr<ImportMethod> ParseImportMethod(const std::string& text);
+
+migrate::SortOptions ScratchSortOptions();
+
+}  // namespace graphdb::cli
