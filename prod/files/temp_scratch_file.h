@@ -22,6 +22,8 @@ class TempScratchFile final : public env::ScratchFile {
   absl::StatusOr<uint64_t> Append(absl::string_view bytes) override;
   absl::StatusOr<std::string> Read(uint64_t offset, uint64_t bytes) override;
 
+  const std::string& directory() const { return directory_; }
+
  private:
   absl::Status Failed(const char* action, int error) const;
 

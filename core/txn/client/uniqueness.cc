@@ -92,12 +92,17 @@ absl::Status CheckProperties(const v1::Schema& schema, bool relationship,
   return absl::OkStatus();
 }
 
+absl::Status DuplicateError(const v1::IndexDefinition& constraint, ElementId holder,
+                            const graph::Node& element) {
+  return Violated(constraint,
+                  DescribeDuplicate(constraint, holder, element.id, element.properties));
+}
+
 absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, ElementId other,
                          const graph::Node& node) {
   const v1::SchemaIndex* const index = FindConstraint(schema, set);
   if (index == nullptr) return absl::InternalError("a set of unique keys has no constraint");
-  return Violated(index->definition(),
-                  DescribeDuplicate(index->definition(), other, node.id, node.properties));
+  return DuplicateError(index->definition(), other, node);
 }
 
 // A node that keeps its value needs no search: whoever else takes that value finds the node.

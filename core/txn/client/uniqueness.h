@@ -70,6 +70,10 @@ std::pair<std::optional<std::string>, std::optional<std::string>> ChangedValues(
   return {std::move(before), std::move(after)};
 }
 
+// The kFailedPrecondition for an element that has the constrained value of `holder`.
+absl::Status DuplicateError(const v1::IndexDefinition& constraint, ElementId holder,
+                            const graph::Node& element);
+
 // The kFailedPrecondition for a node `other` that has the same value as `node`.
 absl::Status ViolationOf(const v1::Schema& schema, const v1::KeySet& set, ElementId other,
                          const graph::Node& node);

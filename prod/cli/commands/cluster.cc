@@ -120,7 +120,8 @@ std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
   if (origin.importing()) {
     lines.push_back(absl::StrCat(
         "Import: in progress, ", CountText(static_cast<int64_t>(origin.records_done()), "record"),
-        " of snapshot ", origin.snapshot_id(), " done; writes are refused until it finishes"));
+        origin.cluster_id().empty() ? " of input " : " of snapshot ", origin.snapshot_id(),
+        " done; writes are refused until it finishes"));
   }
   // After a migration the origin is history, and scripts expect the plain table.
   if (!origin.cluster_id().empty() && (origin.importing() || fence.shards_read_only() > 0)) {

@@ -1,9 +1,11 @@
 #include "sim/procedures/standard/import_steps.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/env/memory_sorter.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/transfer/importer.h"
 
@@ -14,6 +16,15 @@ namespace {
 constexpr Duration kLongInterruption = Duration::Seconds(4);
 constexpr Duration kShortInterruption = Duration::Milliseconds(50);
 constexpr uint64_t kBatchEventsMax = 40;
+
+// The cluster decides whether an import is sorted; see the knob `runs`.
+migrate::SortOptions TinySortedBatches(uint64_t batch) {
+  constexpr size_t kBytesPerElement = 256;
+  return {.new_sorter = [] { return std::make_unique<env::MemorySorter>(); },
+          .first_batch_versions = batch,
+          .batch_versions_max = 3 * batch,
+          .batch_bytes = kBytesPerElement * batch};
+}
 
 }  // namespace
 
@@ -175,7 +186,8 @@ std::optional<absl::Status> ImportSteps::Run(const Command& command) {
   };
   migrate::Importer importer(call, {.run = ++runs_,
                                     .repair_to_digest = command.repair_to_digest,
-                                    .batch_elements = static_cast<int>(plan_.batch)});
+                                    .batch_elements = static_cast<int>(plan_.batch),
+                                    .sort = TinySortedBatches(plan_.batch)});
   migrate::SnapshotReader reader(&importer);
   absl::Status status = reader.Feed(command.bytes);
   if (status.ok()) status = reader.Finish().status();

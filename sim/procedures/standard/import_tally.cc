@@ -4,6 +4,8 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "core/storage/element_keys.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::sim {
 namespace {
@@ -27,6 +29,16 @@ void ImportTally::Add(const v1::ImportRequest& request, const v1::ImportProgress
   for (const v1::StoredElement& element : request.batch().elements()) {
     ++sent;
     if (element.timestamp() > through) ++(element.deleted() ? deleted : written);
+  }
+  for (const std::string& page : request.batch().pages()) {
+    const auto count = [this](const storage::VersionView& version) {
+      if (!storage::IsElementKey(version.key)) return absl::OkStatus();
+      ++sent;
+      if (version.ts.value() > through) ++written;
+      return absl::OkStatus();
+    };
+    // A malformed page leaves the numbers too low, which WhyReportIsWrong reports.
+    storage::ForEachVersion(page, count).IgnoreError();
   }
 }
 
