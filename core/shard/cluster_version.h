@@ -51,6 +51,8 @@ inline constexpr uint32_t kGarbageQueueClusterVersion = 10;
 // Lets an import that extends a copy keep the counts and the unique keys, and a member stage Raft
 // snapshots compressed.
 inline constexpr uint32_t kDeltaClusterVersion = 10;
+// Adds sorted imports and the bulk load of rows.
+inline constexpr uint32_t kSortedImportClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
