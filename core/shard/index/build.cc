@@ -1,7 +1,6 @@
 #include "core/shard/index/build.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <utility>
 
@@ -10,8 +9,11 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/cluster_version.h"
+#include "core/shard/index/build_source.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
+#include "core/shard/index/scan_marks.h"
 #include "core/shard/live_side.h"
 #include "core/shard/records.h"
 
@@ -40,8 +42,15 @@ bool NeedsCounts(const v1::ShardStateRecord& state) {
   return !state.indexes().counted() && ServesClients(state) && !state.import().copying();
 }
 
-absl::Status ExtendIndex(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
-                         uint32_t entries_max, v1::ShardIndex* index, env::KvBatch* batch) {
+// An empty cursor is the end of the shard.
+void MoveCursor(std::string cursor, v1::ShardIndex* index) {
+  index->set_built(cursor.empty());
+  index->set_cursor(std::move(cursor));
+  index->clear_part_open();
+}
+
+absl::Status ExtendIndex(BuildSource source, ShardId shard, uint32_t entries_max,
+                         v1::ShardIndex* index, env::KvBatch* batch) {
   Indexes only;
   *only.Add() = *index;
   uint32_t versions = 0;
@@ -51,31 +60,40 @@ absl::Status ExtendIndex(const env::KvReader& reader, ShardId shard, const stora
     if (index->entries() != v1::ShardIndex::VALUES) ++entries;
     batch->Put(std::move(entry), std::string(value));
   };
-  for (const storage::SlotRange& span : slots.ranges()) {
-    const storage::KeyRange range =
-        storage::LogicalRange(TagOfElements(index->relationships()), span);
-    if (range.end <= index->cursor()) continue;
-    const std::unique_ptr<env::KvIterator> it =
-        reader.Iterate(std::max(range.begin, index->cursor()), range.end);
-    for (; it->Valid(); it->Next()) {
-      if (versions++ == entries_max || bytes >= kStepBytesMax() ||
-          entries >= entries_max * kEntriesPerVersion) {
-        GRAPHDB_COVER("shard.index_built_in_steps");
-        index->set_cursor(std::string(it->key()));
-        return absl::OkStatus();
-      }
-      bytes += it->value().size();
-      GRAPHDB_RETURN_IF_ERROR(ForEachEntry(shard, only, it->key(), it->value(), put));
+  for (;;) {  // ends at a limit of the step
+    GRAPHDB_ASSIGN_OR_RETURN(const bool found, source.Next());
+    if (!found || versions++ == entries_max || bytes >= kStepBytesMax() ||
+        entries >= entries_max * kEntriesPerVersion) {
+      if (found) GRAPHDB_COVER("shard.index_built_in_steps");
+      MoveCursor(found ? std::string(source.key()) : std::string(), index);
+      return absl::OkStatus();
     }
-    GRAPHDB_RETURN_IF_ERROR(it->status());
+    bytes += source.value().size();
+    GRAPHDB_RETURN_IF_ERROR(ForEachEntry(shard, only, source.key(), source.value(), put));
   }
-  index->clear_cursor();
-  index->set_built(true);
-  return absl::OkStatus();
+}
+
+void ApplyPartStep(const v1::BuildStep& step, v1::IndexState* state) {
+  Indexes& all = *state->mutable_indexes();
+  const auto index = absl::c_find_if(all, IsUnbuilt);
+  if (index == all.end()) return;
+  if (step.open_part() && !index->part_open()) {
+    index->set_parts(index->parts() + 1);
+    index->set_part_open(true);
+  } else if (step.has_ingest_part() && IsOpen(*state, step.ingest_part())) {
+    GRAPHDB_COVER("shard.index_part_ingested");
+    MoveCursor(step.ingest_part().end(), &*index);
+  }
+}
+
+absl::StatusOr<v1::Schema> StoredSchema(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(auto schema, GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
+  if (!schema.has_value()) return absl::DataLossError("the shard's schema is missing");
+  return *std::move(schema);
 }
 
 uint32_t PercentBuilt(const v1::ShardStateRecord& state, const v1::ShardIndex& index) {
-  if (index.cursor().empty()) return 0;
+  if (index.cursor().empty()) return index.built() ? 100 : 0;
   const uint32_t at = storage::SlotOfKey(index.cursor()).value();
   uint32_t all = 0;
   uint32_t done = 0;
@@ -84,6 +102,24 @@ uint32_t PercentBuilt(const v1::ShardStateRecord& state, const v1::ShardIndex& i
     done += std::clamp(at, span.first(), span.last() + 1) - span.first();
   }
   return done * 100 / std::max(all, 1u);
+}
+
+// Reports the mean over the stored indexes that `belongs` accepts, unless all are built.
+template <typename Belongs>
+void ReportProgress(const v1::ShardStateRecord& state, const std::string& name, Belongs belongs,
+                    v1::ShardControlReply* reply) {
+  uint32_t count = 0;
+  uint32_t sum = 0;
+  bool built = true;
+  for (const v1::ShardIndex& index : state.indexes().indexes()) {
+    if (!belongs(index)) continue;
+    ++count;
+    sum += PercentBuilt(state, index);
+    built = built && index.built();
+  }
+  if (built) return;
+  reply->add_unbuilt(name);
+  reply->add_unbuilt_percent(sum / count);
 }
 
 }  // namespace
@@ -123,6 +159,7 @@ void FollowSchema(ShardId shard, const v1::Schema& schema, v1::IndexState* state
   state->mutable_indexes()->Swap(&kept);
   state->set_schema_revision(schema.revision());
   state->set_enforced_since(schema.enforced_since());
+  DropEndedScanMarks(schema, state);
   v1::Schema stored = schema;
   stored.clear_requests();
   batch->Put(SchemaKey(shard), EncodeRecord(stored));
@@ -140,29 +177,76 @@ absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
                             v1::ShardStateRecord* state, env::KvBatch* batch) {
   v1::IndexState* const indexes = state->mutable_indexes();
   if (indexes->journal_from() == 0) indexes->set_journal_from(step.timestamp());
+  if (step.open_part() || step.has_ingest_part()) {
+    if (state->cluster_version() >= kSortedBuildsClusterVersion) ApplyPartStep(step, indexes);
+    return absl::OkStatus();
+  }
   const uint32_t entries_max = std::clamp(step.entries_max(), 1u, 1u << 20);
   Indexes& all = *indexes->mutable_indexes();
   const auto unbuilt = std::find_if(all.begin(), all.end(), IsUnbuilt);
-  if (unbuilt != all.end()) return ExtendIndex(reader, shard, slots, entries_max, &*unbuilt, batch);
+  if (unbuilt != all.end()) {
+    return ExtendIndex(BuildSource(reader, shard, *state, *unbuilt), shard, entries_max, &*unbuilt,
+                       batch);
+  }
   if (!NeedsCounts(*state)) return absl::OkStatus();
   return ExtendCounts(reader, shard, slots, entries_max * kCountSpeedup, indexes, batch);
+}
+
+const v1::ShardIndex* FindUnbuilt(const v1::IndexState& state) {
+  const auto found = absl::c_find_if(state.indexes(), IsUnbuilt);
+  return found == state.indexes().end() ? nullptr : &*found;
+}
+
+const v1::ShardIndex* FindOpenPart(const v1::IndexState& state) {
+  const v1::ShardIndex* const index = FindUnbuilt(state);
+  return index != nullptr && index->part_open() ? index : nullptr;
+}
+
+bool IsOpen(const v1::IndexState& state, const v1::IndexPart& part) {
+  const v1::ShardIndex* const index = FindOpenPart(state);
+  return index != nullptr && index->number() == part.index() && index->parts() == part.number();
+}
+
+bool CloseOutdatedPart(const env::KvBatch& batch, v1::IndexState* state) {
+  const auto removes_version = [](const env::KvBatch::Op& op) {
+    const storage::Tag tag = storage::TagOfKey(op.key);
+    return op.kind != env::KvBatch::Kind::kPut &&
+           (tag == storage::Tag::kNode || tag == storage::Tag::kEdge);
+  };
+  if (FindOpenPart(*state) == nullptr || absl::c_none_of(batch.ops(), removes_version) ||
+      GRAPHDB_MUTANT("rule-X1.part-keeps-versions")) {
+    return false;
+  }
+  for (v1::ShardIndex& index : *state->mutable_indexes()) index.clear_part_open();
+  return true;
+}
+
+absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
+                                   const v1::ScanMark& mark, v1::ShardStateRecord* state) {
+  if (state->cluster_version() < kSortedBuildsClusterVersion ||
+      state->indexes().schema_revision() == 0) {
+    return false;
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const v1::Schema schema, StoredSchema(reader, shard));
+  return PutScanMark(schema, mark, state->mutable_indexes());
 }
 
 absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
                           const v1::ShardStateRecord& state, v1::ShardControlReply* reply) {
   if (state.indexes().schema_revision() != 0) {
-    GRAPHDB_ASSIGN_OR_RETURN(auto schema,
-                             GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
-    if (!schema.has_value()) return absl::DataLossError("the shard's schema is missing");
-    *reply->mutable_schema() = *std::move(schema);
+    GRAPHDB_ASSIGN_OR_RETURN(*reply->mutable_schema(), StoredSchema(reader, shard));
   }
-  for (const v1::ShardIndex& index : state.indexes().indexes()) {
-    if (index.built()) continue;
-    if (index.number() == kLabelIndexNumber) reply->add_unbuilt("");
-    for (const v1::SchemaIndex& one : reply->schema().indexes()) {
-      if (Serves(index, one.definition())) reply->add_unbuilt(one.definition().name());
-    }
-    reply->mutable_unbuilt_percent()->Resize(reply->unbuilt_size(), PercentBuilt(state, index));
+  *reply->mutable_scan_marks() = state.indexes().scan_marks();
+  if (FindUnbuilt(state.indexes()) == nullptr) return absl::OkStatus();
+  const auto is_of_labels = [](const v1::ShardIndex& index) {
+    return index.number() == kLabelIndexNumber;
+  };
+  ReportProgress(state, "", is_of_labels, reply);
+  for (const v1::SchemaIndex& one : reply->schema().indexes()) {
+    const auto serves = [&](const v1::ShardIndex& index) {
+      return Serves(index, one.definition());
+    };
+    ReportProgress(state, one.definition().name(), serves, reply);
   }
   return absl::OkStatus();
 }

@@ -1,0 +1,181 @@
+#include "core/cluster/replica/index_parts.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/env/workers.h"
+#include "core/shard/index/build.h"
+#include "core/shard/index/build_part.h"
+#include "core/shard/records.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr size_t kPartSorterBytes = 16u << 20;
+
+}  // namespace
+
+struct IndexParts::Job {
+  bool IsOf(const v1::ShardIndex& index) const {
+    return part.index() == index.number() && part.number() == index.parts();
+  }
+
+  v1::IndexPart part;  // with its end once it is complete
+  // While a slice runs, only the worker uses these two.
+  std::unique_ptr<shard::PartWriter> writer;
+  absl::StatusOr<bool> complete = false;
+  bool ended = false;
+  bool dropped = false;
+  std::unique_ptr<env::SortedLoad> load;
+  std::vector<Completion<bool>> waiters;
+};
+
+absl::StatusOr<v1::ShardStateRecord> IndexParts::StateOf(ShardId shard) const {
+  GRAPHDB_ASSIGN_OR_RETURN(auto state, shard::GetRecord<v1::ShardStateRecord>(
+                                           env_.kv, "shard state", shard::StateKey(shard)));
+  return std::move(state).value_or(v1::ShardStateRecord());
+}
+
+IndexParts::Job* IndexParts::Find(ShardId shard) const {
+  const auto found = jobs_.find(shard);
+  return found == jobs_.end() ? nullptr : found->second.get();
+}
+
+absl::Status IndexParts::Follow(ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(v1::ShardStateRecord state, StateOf(shard));
+  const v1::ShardIndex* const open = shard::FindOpenPart(state.indexes());
+  const Job* const job = Find(shard);
+  if (open == nullptr) {
+    Drop(shard);
+  } else if (job == nullptr || !job->IsOf(*open)) {
+    Begin(shard, std::move(state), std::nullopt);
+  }
+  return absl::OkStatus();
+}
+
+void IndexParts::Drop(ShardId shard) {
+  const auto found = jobs_.find(shard);
+  if (found == jobs_.end()) return;
+  const JobRef job = std::move(found->second);
+  jobs_.erase(found);
+  std::erase(queue_, job);
+  job->dropped = true;
+  Wake(*job);
+}
+
+void IndexParts::Begin(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end) {
+  Drop(shard);
+  const JobRef job = jobs_[shard] = std::make_shared<Job>();
+  const v1::ShardIndex& index = *shard::FindOpenPart(state.indexes());
+  job->part.set_index(index.number());
+  job->part.set_number(index.parts());
+  shard::PartWriter::Tools tools{env_.kv.Snapshot(), env_.kv.NewSorter(kPartSorterBytes),
+                                 env_.kv.NewLoad()};
+  if (tools.sorter == nullptr || tools.load == nullptr) {
+    job->complete = absl::UnimplementedError("this engine has no loads");
+    job->ended = true;
+    return;
+  }
+  job->writer = std::make_unique<shard::PartWriter>(shard, std::move(state), std::move(end),
+                                                    std::move(tools));
+  queue_.push_back(job);
+  StartQueued();
+}
+
+void IndexParts::StartQueued() {
+  const size_t most =
+      env_.workers == nullptr ? 1 : std::max<size_t>(1, env_.workers->threads() / 2);
+  while (running_ < most && !queue_.empty()) {
+    ++running_;
+    RunSlice(queue_.front());
+    queue_.pop_front();
+  }
+}
+
+void IndexParts::RunSlice(const JobRef& job) {
+  auto work = [job, workers = env_.workers] {
+    job->complete =
+        job->writer->Continue([workers] { return workers != nullptr && workers->SliceIsOver(); });
+  };
+  if (env_.workers == nullptr) {
+    work();
+    env_.scheduler.Post("index.part", [this, job] { EndSlice(job); });
+    return;
+  }
+  env_.workers->Run(env::Workers::Lane::kBackground, "index.part", std::move(work),
+                    [this, job] { EndSlice(job); });
+}
+
+void IndexParts::EndSlice(const JobRef& job) {
+  if (!job->dropped && job->complete.ok() && !*job->complete) return RunSlice(job);
+  if (!job->dropped && job->complete.ok()) {
+    job->part.set_end(job->writer->end());
+    job->load = job->writer->TakeLoad();
+  }
+  job->writer.reset();
+  job->ended = true;
+  --running_;
+  Wake(*job);
+  StartQueued();
+}
+
+// In events of their own, because the caller may be in the middle of applying an entry.
+void IndexParts::Wake(Job& job) {
+  for (Completion<bool>& waiter : std::exchange(job.waiters, {})) {
+    env_.scheduler.Post("index.part", [waiter]() mutable { waiter.Resolve(true); });
+  }
+}
+
+Completion<bool> IndexParts::WhenEnded(ShardId shard, bool urgent) {
+  const JobRef& job = jobs_.at(shard);
+  if (urgent && std::erase(queue_, job) > 0) queue_.push_front(job);
+  return job->waiters.emplace_back();
+}
+
+Task<absl::StatusOr<v1::IndexPart>> IndexParts::Await(ShardId shard) {
+  GRAPHDB_CO_RETURN_IF_ERROR(Follow(shard));
+  if (Find(shard) != nullptr && !Find(shard)->ended) (void)co_await WhenEnded(shard, false);
+  const Job* const job = Find(shard);
+  if (job == nullptr || !job->ended) co_return absl::CancelledError("the part has been closed");
+  if (job->complete.ok()) co_return job->part;
+  const absl::Status failure = job->complete.status();
+  Drop(shard);
+  co_return failure;
+}
+
+Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId shard,
+                                                                        v1::ShardCommand command) {
+  const v1::IndexPart& part = command.control().build_step().ingest_part();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardStateRecord state, StateOf(shard));
+  if (command.epoch() != state.epoch() || !shard::IsOpen(state.indexes(), part)) co_return nullptr;
+  const v1::ShardIndex& index = *shard::FindOpenPart(state.indexes());
+  for (bool own = false;;) {  // each round begins a job, or waits for its end
+    const Job* job = Find(shard);
+    const bool is_other = job != nullptr && job->ended && job->part.end() != part.end() &&
+                          !GRAPHDB_MUTANT("rule-X1.part-has-its-end");
+    const bool has_failed = job != nullptr && job->ended && !job->complete.ok();
+    if (has_failed && own) {
+      const absl::Status failure = job->complete.status();
+      Drop(shard);
+      co_return failure;
+    }
+    if (job == nullptr || !job->IsOf(index) || is_other || has_failed) {
+      GRAPHDB_COVER("cluster.index_part_in_pause");
+      Begin(shard, state, part.end());
+      own = true;
+    } else if (job->ended) {
+      break;
+    } else {
+      (void)co_await WhenEnded(shard, /*urgent=*/true);
+    }
+  }
+  std::unique_ptr<env::SortedLoad> load = std::move(Find(shard)->load);
+  Drop(shard);
+  co_return load;
+}
+
+}  // namespace graphdb::cluster

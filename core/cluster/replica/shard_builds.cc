@@ -1,0 +1,82 @@
+// The part of ShardHost that proposes the steps that build a shard's indexes and counts.
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/group_text.h"
+#include "core/base/threshold.h"
+#include "core/cluster/replica/shard_host.h"
+#include "core/shard/index/build.h"
+
+namespace graphdb::cluster {
+namespace {
+
+constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
+constexpr Duration kBuildRoomPause = Duration::Seconds(2);
+// An index with no more versions than this is built by one batch, which needs no flush.
+constexpr Threshold kFirstStepVersions{"build-first-versions", 500};
+
+// Null unless the shard builds an index and can do so in parts.
+const v1::ShardIndex* IndexInParts(const shard::ShardStateView& state) {
+  if (state.cluster_version < shard::kSortedBuildsClusterVersion || !state.indexes.has_value()) {
+    return nullptr;
+  }
+  return shard::FindUnbuilt(*state.indexes);
+}
+
+}  // namespace
+
+void ShardHost::Build() {
+  if (building_ || !leader_.leading() || !leader_.state().needs_build_step) return;
+  building_ = true;
+  Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
+}
+
+// One step is in the log at a time, and a pause of its length follows it, so that clients keep most
+// of the node.
+Task<bool> ShardHost::RunBuildSteps() {
+  for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
+    std::optional<v1::BuildStep> step = co_await NextBuildStep();
+    if (!step.has_value()) break;
+    v1::ShardControl control;
+    *control.mutable_build_step() = *std::move(step);
+    const Instant begun = env_.clock.Monotonic();
+    applied = co_await Control(std::move(control));
+    (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
+  }
+  co_return true;
+}
+
+Task<std::optional<v1::BuildStep>> ShardHost::NextBuildStep() {
+  v1::BuildStep step;
+  step.set_entries_max(options_.tuning.build_step_entries);
+  if (!leader_.state().journal_begun) {
+    const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
+    if (!now.ok()) co_return std::nullopt;
+    step.set_timestamp(now->value());
+  }
+  const v1::ShardIndex* const index = IndexInParts(leader_.state());
+  if (index == nullptr) co_return step;
+  if (index->cursor().empty()) {
+    step.set_entries_max(std::min(step.entries_max(), static_cast<uint32_t>(kFirstStepVersions())));
+    co_return step;
+  }
+  step.set_open_part(!index->part_open());
+  if (step.open_part()) co_return step;
+  // The leader proposes a part only when its own load is ready, because it serves the reads.
+  absl::StatusOr<v1::IndexPart> part = co_await parts_.Await(group_.group());
+  if (absl::IsCancelled(part.status())) co_return std::nullopt;
+  if (absl::IsResourceExhausted(part.status())) {
+    env_.log.Log(env::LogLevel::kWarning, "cluster",
+                 absl::StrCat(GroupText(group_.group()), ": the build of an index waits for free ",
+                              "space in storage.data_dir: ", part.status().message()));
+    (void)co_await router_.Sleep(kBuildRoomPause);
+    co_return std::nullopt;
+  }
+  // After any other error the step is a batch, which makes progress or reports the damage.
+  if (part.ok()) *step.mutable_ingest_part() = *std::move(part);
+  co_return step;
+}
+
+}  // namespace graphdb::cluster

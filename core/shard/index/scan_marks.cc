@@ -1,0 +1,40 @@
+#include "core/shard/index/scan_marks.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+
+namespace graphdb::shard {
+namespace {
+
+bool HasScanWork(const v1::Schema& schema, const v1::IndexState& state, const v1::ScanMark& mark) {
+  if (mark.generation() != 0) {
+    return absl::c_linear_search(state.key_generations(), mark.generation()) &&
+           absl::c_any_of(schema.key_sets(), [&](const v1::KeySet& set) {
+             return set.generation() == mark.generation() && set.complete_from() == 0;
+           });
+  }
+  return absl::c_any_of(schema.indexes(), [&](const v1::SchemaIndex& index) {
+    return index.definition().name() == mark.name() && index.created() == mark.created() &&
+           index.phase() == v1::INDEX_VALIDATING;
+  });
+}
+
+}  // namespace
+
+bool PutScanMark(const v1::Schema& schema, const v1::ScanMark& mark, v1::IndexState* state) {
+  if (!HasScanWork(schema, *state, mark)) return false;
+  auto& marks = *state->mutable_scan_marks();
+  const auto same =
+      absl::c_find_if(marks, [&](const v1::ScanMark& one) { return IsSameScan(one, mark); });
+  *(same != marks.end() ? &*same : marks.Add()) = mark;
+  return true;
+}
+
+void DropEndedScanMarks(const v1::Schema& schema, v1::IndexState* state) {
+  auto& marks = *state->mutable_scan_marks();
+  const auto has_ended = [&](const v1::ScanMark& one) { return !HasScanWork(schema, *state, one); };
+  marks.erase(std::remove_if(marks.begin(), marks.end(), has_ended), marks.end());
+}
+
+}  // namespace graphdb::shard
