@@ -1,8 +1,12 @@
 #include "core/shard/unique_keys.h"
 
+#include <utility>
+
 #include "absl/algorithm/container.h"
 #include "core/base/coding.h"
 #include "core/base/hash128.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/graph/schema.h"
 #include "core/storage/keys.h"
 
@@ -12,6 +16,10 @@ namespace {
 constexpr Hash128 kUniqueHashKey{0x6772617068646220, 0x756e697175652031};
 constexpr uint64_t kSetsPerRevision = 256;
 static_assert(graph::kIndexesMax <= kSetsPerRevision);
+
+std::string KeyWriteKey(ShardId shard) {
+  return storage::ShardKey(storage::Tag::kShardMeta, shard, "key-write");
+}
 
 }  // namespace
 
@@ -47,6 +55,25 @@ void FollowKeySets(const v1::Schema& schema, v1::IndexState* state) {
     if (!set.retired() && VouchesFor(*state, set.generation())) kept.Add(set.generation());
   }
   state->mutable_key_generations()->Swap(&kept);
+}
+
+absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(KeyWriteKey(shard)));
+  if (!value.has_value()) return Timestamp();
+  if (value->size() != sizeof(uint64_t)) {
+    return absl::DataLossError("the timestamp of the newest unique key is malformed");
+  }
+  return Timestamp(LoadBig64(value->data()));
+}
+
+absl::Status NoteKeyWrite(const env::KvReader& reader, ShardId shard, Timestamp ts,
+                          env::KvBatch* batch) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest, NewestKeyWrite(reader, shard));
+  if (ts <= newest || GRAPHDB_MUTANT("rule-X7.notes-key-writes")) return absl::OkStatus();
+  std::string value;
+  PutBig64(&value, ts.value());
+  batch->Put(KeyWriteKey(shard), std::move(value));
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::shard

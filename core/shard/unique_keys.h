@@ -12,8 +12,10 @@
 #include <optional>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/env/kv_engine.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
@@ -33,5 +35,11 @@ std::optional<ElementId> DecodeHolder(absl::string_view value);
 bool VouchesFor(const v1::IndexState& state, uint64_t generation);
 // Call it before `state` takes the revision of `schema`.
 void FollowKeySets(const v1::Schema& schema, v1::IndexState* state);
+
+// From cluster version 10, a shard stores the highest timestamp at which it has written a unique
+// key. A batch of the build that began above it cannot conflict, and so needs no lookups.
+absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard);
+absl::Status NoteKeyWrite(const env::KvReader& reader, ShardId shard, Timestamp ts,
+                          env::KvBatch* batch);
 
 }  // namespace graphdb::shard

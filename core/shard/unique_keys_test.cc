@@ -72,6 +72,23 @@ TEST_F(UniqueKeysTest, AKeyIsCreatedOnceAndIsNoWriteOfAClient) {
   EXPECT_FALSE(ReadControlReply(kShard, m_.engine())->written());
 }
 
+TEST(BuiltKeysTest, ABatchConflictsOnlyWithALaterWriteOfItsOwnKeys) {
+  const auto verdict_after_claim_of = [](int64_t claimed) {
+    Machine machine;
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+    machine.Run(command);
+    EXPECT_EQ(machine.Commit(11, 12, Claim(claimed)), v1::VERDICT_DONE);
+    v1::TxnPart batch = Claim(1);
+    batch.mutable_writes(0)->set_create(false);
+    batch.set_builds_keys(true);
+    return machine.Commit(10, 13, batch);
+  };
+  EXPECT_EQ(verdict_after_claim_of(2), v1::VERDICT_DONE);
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X7.notes-key-writes",
+                                [&] { return verdict_after_claim_of(1) == v1::VERDICT_CONFLICT; }));
+}
+
 TEST_F(UniqueKeysTest, AReadOfAKeyWaitsForAWriterOfItsHolder) {
   ASSERT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
   v1::TxnPart update;

@@ -10,9 +10,9 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_store.h"
+#include "core/cluster/schema/barriers.h"
 #include "core/cluster/schema/key_sets.h"
 #include "core/graph/schema_rules.h"
-#include "core/shard/node_filter.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/property_constraints.h"
 #include "core/txn/client/uniqueness.h"
@@ -28,9 +28,8 @@ bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   });
 }
 
-// Tests each page of the elements that the constraint is about. Each page is read at a timestamp of
-// its own, so that the scan may take any time. That misses nothing, because no new violation can be
-// committed.
+// The scan below cluster version 10. Each page is read at a timestamp of its own, so that the scan
+// may take any time. That misses nothing, because no new violation can be committed.
 Task<absl::StatusOr<Breach>> FindAnyBreach(const control::Context& context,
                                            v1::IndexDefinition constraint) {
   txn::TransactionLimits limits;
@@ -38,19 +37,8 @@ Task<absl::StatusOr<Breach>> FindAnyBreach(const control::Context& context,
       std::max<uint32_t>(1, context.options.tuning.scan_page_nodes / context.options.num_shards);
   txn::TransactionManager manager(context.router, context.env.random.Stream("schema.check", 0),
                                   limits);
-  txn::ElementSearch search;
-  search.relationships = constraint.relationships();
-  search.label = constraint.label();
-  if (!txn::ConstrainsProperties(constraint)) {
-    search.properties = shard::NamesOf(constraint.properties());
-    search.ranges = {graph::EqualRange({})};
-  }
-  // A transaction that was prepared without the check may commit above the timestamp of a read that
-  // waits for it. So one read waits for them all, and the scan begins after it.
-  if (!GRAPHDB_MUTANT("rule-X5.waits-for-prepared")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
-    GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->FindElements(search, std::nullopt)).status());
-  }
+  const txn::ElementSearch search = SearchOf(constraint);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitUncheckedWrites(manager, constraint));
   std::optional<std::string> cursor;
   for (bool open = true; open; open = cursor.has_value()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
@@ -70,6 +58,23 @@ Task<absl::StatusOr<Breach>> FindAnyBreach(const control::Context& context,
   co_return Breach();
 }
 
+Task<absl::StatusOr<ScanOutcome>> Validate(const control::Context& context,
+                                           const v1::MetaStateView& meta,
+                                           const v1::SchemaIndex& index,
+                                           const control::ControlReplies& shards,
+                                           ScanDriver driver) {
+  ScanOutcome outcome;
+  if (meta.cluster_version() < shard::kSortedBuildsClusterVersion || shards.empty()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(outcome.breach,
+                                co_await FindAnyBreach(context, index.definition()));
+    outcome.finished = true;
+  } else if (CanScan(shards)) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        outcome, co_await ContinueScan(context, meta.schema(), index, shards, driver));
+  }
+  co_return outcome;
+}
+
 void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* next) {
   GRAPHDB_COVER("schema.constraint_refused");
   for (v1::SchemaRequest& request : *next->mutable_requests()) {
@@ -83,36 +88,42 @@ void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* n
 
 }  // namespace
 
-Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name) {
+Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name,
+                                         ScanDriver driver) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
   if (index == nullptr || index->phase() == v1::INDEX_ONLINE ||
       meta.cluster_version() < shard::kIndexClusterVersion) {
     co_return meta.schema();
   }
-  Breach breach;
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
+  control::ControlReplies replies;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                                co_await Publish(context, meta.schema()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context, meta.schema()));
     if (!IsBuilt(replies, name)) co_return meta.schema();
   }
+  ScanOutcome scan;
   if (validates && !GRAPHDB_MUTANT("rule-X5.checks-existing")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(breach, co_await FindAnyBreach(context, index->definition()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(scan, co_await Validate(context, meta, *index, replies, driver));
+    if (!scan.finished) co_return meta.schema();
     if (GRAPHDB_BUGGIFY("schema.step_is_slow"))
       co_await context.router.Sleep(Duration::Milliseconds(300));
   }
   const Edit step = [&](v1::Schema* next) {
     for (v1::SchemaIndex& now : *next->mutable_indexes()) {
       if (now.SerializeAsString() != index->SerializeAsString()) continue;
-      if (breach.has_value()) {
-        Fail(*index, breach->detail, next);
+      if (scan.breach.has_value()) {
+        Fail(*index, scan.breach->detail, next);
       } else if (graph::IsConstraint(now.definition()) && now.phase() == v1::INDEX_BUILDING) {
         now.set_phase(v1::INDEX_VALIDATING);
         next->set_enforced_since(next->revision());
         if (meta.cluster_version() >= shard::kKeysClusterVersion) AddKeySets(next);
       } else {
         now.set_phase(v1::INDEX_ONLINE);
+        if (scan.keys.has_value()) {
+          const uint64_t set = txn::FindKeySet(meta.schema(), index->definition())->generation();
+          EndKeyBuild(set, *scan.keys, scan.ended, next);
+        }
       }
       return true;
     }
@@ -131,7 +142,8 @@ Task<absl::Status> AdvanceAll(const control::Context& context) {
   absl::Status status;
   for (const v1::SchemaIndex& index : known.indexes()) {
     if (index.phase() == v1::INDEX_ONLINE) continue;
-    status.Update((co_await Advance(context, index.definition().name())).status());
+    status.Update(
+        (co_await Advance(context, index.definition().name(), ScanDriver::kMetaLeader)).status());
   }
   co_return status;
 }

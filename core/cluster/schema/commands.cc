@@ -16,6 +16,7 @@
 #include "core/cluster/schema/advance.h"
 #include "core/cluster/schema/analyzer_choice.h"
 #include "core/cluster/schema/await.h"
+#include "core/cluster/schema/constraint_scan.h"
 #include "core/cluster/schema/lookups.h"
 #include "core/cluster/schema/refusals.h"
 #include "core/graph/codec.h"
@@ -145,7 +146,9 @@ class Commands final : public cypher::SchemaCommands {
     };
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
     const bool created = OwnRequest(schema) != nullptr;
+    NoteBackground(BuildContinuesText(IsConstraint(wanted), name));
     const absl::Status online = co_await AwaitOnline(std::move(schema), name, IsConstraint(wanted));
+    NoteBackground("");
     if (wanted.unique() && created && !GRAPHDB_MUTANT("rule-X7.statement-awaits-keys"))
       co_await AwaitKeys(name);
     GRAPHDB_CO_RETURN_IF_ERROR(online);
@@ -183,8 +186,8 @@ class Commands final : public cypher::SchemaCommands {
     std::vector<cypher::IndexInfo> all;
     for (const v1::SchemaIndex& index : meta.schema().indexes()) {
       all.push_back({FromProto(index.definition()), all.size() + 1,
-                     index.phase() == v1::INDEX_ONLINE,
-                     PercentBuilt(replies, index.definition().name()), KeyStateOf(meta, index)});
+                     index.phase() == v1::INDEX_ONLINE, PercentDone(index, replies),
+                     KeyStateOf(meta, index)});
     }
     const uint64_t last_id = all.size();
     for (const graph::IndexDefinition& lookup : LookupsOf(meta.schema())) {
@@ -238,6 +241,10 @@ class Commands final : public cypher::SchemaCommands {
 
   absl::Status Stopped() const {
     return request_.control ? request_.control->stop : absl::Status();
+  }
+
+  void NoteBackground(std::string text) {
+    if (request_.control != nullptr) request_.control->continues = std::move(text);
   }
 
   absl::Status Unknown(const absl::Status& cause) const {
@@ -332,7 +339,7 @@ class Commands final : public cypher::SchemaCommands {
         co_return co_await Confirm(std::move(schema), name, /*exists=*/true);
       }
       if (!Stopped().ok()) co_return Unknown(Stopped());
-      absl::StatusOr<v1::Schema> next = co_await Advance(context_, name);
+      absl::StatusOr<v1::Schema> next = co_await Advance(context_, name, ScanDriver::kStatement);
       if (txn::IsMoved(next.status())) co_return Unknown(next.status());
       const bool stepped = next.ok() && next->revision() != schema.revision();
       if (next.ok()) schema = *std::move(next);

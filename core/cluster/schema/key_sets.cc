@@ -12,8 +12,8 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_store.h"
-#include "core/shard/import_target.h"
-#include "core/shard/live_side.h"
+#include "core/cluster/schema/barriers.h"
+#include "core/cluster/schema/constraint_scan.h"
 #include "core/shard/unique_keys.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/uniqueness.h"
@@ -26,7 +26,6 @@ using Outcome = txn::KeyBuildStep::Outcome;
 
 constexpr Duration kIdlePause = Duration::Seconds(1);
 constexpr Duration kPoll = Duration::Milliseconds(100);
-constexpr int kPollsMax = 20;
 constexpr int kPageAttemptsMax = 30;
 constexpr uint32_t kPagesPerStep = 2;  // of tuning.scan_page_nodes, from all shards together
 
@@ -40,28 +39,6 @@ const v1::KeySet* FindLive(const v1::Schema& schema, uint64_t generation) {
     if (set.generation() == generation && !set.retired()) return &set;
   }
   return nullptr;
-}
-
-bool AcceptsWrites(const v1::ShardControlReply& shard) {
-  return shard::ServesClients(shard.live().role().mode()) && !shard::BlocksWrites(shard.import()) &&
-         !shard.write_fence().enabled();
-}
-
-// Returns a timestamp below which no transaction is prepared any more. Those that come later meet
-// the schema that the shards had before the call.
-Task<absl::StatusOr<Timestamp>> AwaitEarlierTransactions(const Context& context) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
-  const auto is_settled = [&](const v1::ShardControlReply& shard) {
-    return shard.prepared() == 0 || shard.oldest_prepared() > now.value();
-  };
-  const v1::ShardControl nothing;
-  for (int poll = 0; poll < kPollsMax; ++poll) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
-                                co_await control::ControlAll(context, nothing));
-    if (absl::c_all_of(shards, is_settled)) co_return now;
-    (void)co_await context.router.Sleep(kPoll);
-  }
-  co_return absl::UnavailableError("earlier transactions are still being committed");
 }
 
 // Every shard has a revision in which `generations` are retired.
@@ -82,21 +59,21 @@ Task<absl::Status> RemoveSets(const Context& context, std::set<uint64_t> generat
 }
 
 // `timestamp` is above every commit of the build.
-Task<absl::Status> EndBuild(const Context& context, uint64_t generation, Outcome outcome,
+Task<absl::Status> EndBuild(const Context& context, v1::KeySet set, Outcome outcome,
                             Timestamp timestamp) {
+  if (outcome == Outcome::kDuplicate) {
+    context.env.log.Log(
+        env::LogLevel::kWarning, "schema",
+        absl::StrCat(
+            "two nodes with label `", set.label(),
+            "` violate a uniqueness constraint, so its values are searched on every shard; "
+            "remove the duplicates, then drop the constraint and create it again"));
+  }
+  if (outcome != Outcome::kVoid && GRAPHDB_BUGGIFY("schema.keys_complete_late")) {
+    (void)co_await context.router.Sleep(Duration::Milliseconds(300));
+  }
   const Edit end = [&](v1::Schema* next) {
-    for (v1::KeySet& set : *next->mutable_key_sets()) {
-      if (set.generation() != generation || set.retired()) continue;
-      if (outcome == Outcome::kDone && set.complete_from() != 0) return false;
-      if (outcome == Outcome::kDone) set.set_complete_from(timestamp.value());
-      set.set_retired(outcome != Outcome::kDone);
-      const v1::SchemaIndex* const constraint = txn::FindConstraint(*next, set);
-      for (v1::SchemaIndex& index : *next->mutable_indexes()) {
-        if (&index == constraint && outcome == Outcome::kDuplicate) index.set_has_duplicates(true);
-      }
-      return true;
-    }
-    return false;
+    return EndKeyBuild(set.generation(), outcome, timestamp, next);
   };
   co_return (co_await Update(context, end)).status();
 }
@@ -107,13 +84,13 @@ txn::AsyncOr<txn::KeyBuildStep> BuildPage(txn::TransactionManager& manager, cons
   GRAPHDB_CO_ASSIGN_OR_RETURN(txn::KeyBuildStep step,
                               co_await transaction->BuildKeys(set, std::move(cursor)));
   if (step.outcome == Outcome::kDone) {
-    transaction->SetResult("unique keys");  // tells its retry record from those of clients
     GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->Commit()).status());
   }
   co_return step;
 }
 
-// Each page is followed by a pause of its own length, so that clients keep half of the cluster.
+// The build below cluster version 10. Each page is followed by a pause of its own length, so that
+// clients keep half of the cluster.
 Task<absl::Status> Build(const Context& context, v1::KeySet set) {
   txn::AsyncOr<Timestamp> barrier = GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")
                                         ? context.router.GetTimestamp()
@@ -142,20 +119,21 @@ Task<absl::Status> Build(const Context& context, v1::KeySet set) {
     const v1::Schema& known = context.host.Meta().schema();
     if (FindLive(known, set.generation()) == nullptr) co_return absl::CancelledError("");
   }
-  if (GRAPHDB_BUGGIFY("schema.keys_complete_late")) {
-    (void)co_await context.router.Sleep(Duration::Milliseconds(300));
-  }
-  if (step.outcome == Outcome::kDuplicate) {
-    context.env.log.Log(
-        env::LogLevel::kWarning, "schema",
-        absl::StrCat(
-            "two nodes with label `", set.label(),
-            "` violate a uniqueness constraint, so its values are searched on every shard; "
-            "remove the duplicates, then drop the constraint and create it again"));
-  }
-  GRAPHDB_COVER("schema.key_set_built");
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp ended, co_await context.router.GetTimestamp());
-  co_return co_await EndBuild(context, set.generation(), step.outcome, ended);
+  co_return co_await EndBuild(context, set, step.outcome, ended);
+}
+
+// Returns kCancelled at the end of a turn, so that a node that no longer leads stops.
+Task<absl::Status> ContinueBuild(const Context& context, const v1::Schema& schema,
+                                 const v1::KeySet& set, const control::ControlReplies& shards) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const ScanOutcome scan,
+      co_await ContinueScan(context, schema, *txn::FindConstraint(schema, set), shards,
+                            ScanDriver::kMetaLeader));
+  if (!scan.finished) co_return absl::CancelledError("");
+  const Outcome outcome =
+      scan.breach.has_value() ? Outcome::kDuplicate : scan.keys.value_or(Outcome::kVoid);
+  co_return co_await EndBuild(context, set, outcome, scan.ended);
 }
 
 // Fails if there is nothing that it can do now.
@@ -171,21 +149,19 @@ Task<absl::Status> Step(const Context& context, v1::Schema schema) {
     if (set.retired()) retired.insert(set.generation());
   }
   if (!retired.empty()) co_return co_await RemoveSets(context, std::move(retired));
-  if (!absl::c_all_of(shards, AcceptsWrites)) co_return absl::UnavailableError("writes are off");
+  if (!AllAcceptWrites(shards)) co_return absl::UnavailableError("writes are off");
   const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
   if (absl::c_any_of(schema.indexes(), lacks)) {
     const Edit add = AddKeySets;
     co_return (co_await Update(context, add)).status();
   }
   for (const v1::KeySet& set : schema.key_sets()) {
-    const auto vouches = [&](const v1::ShardControlReply& shard) {
-      return absl::c_linear_search(shard.key_generations(), set.generation());
-    };
-    if (!absl::c_all_of(shards, vouches)) {
-      co_return co_await EndBuild(context, set.generation(), Outcome::kVoid, Timestamp());
+    if (!AllVouchFor(shards, set)) {
+      co_return co_await EndBuild(context, set, Outcome::kVoid, Timestamp());
     }
     const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
     if (set.complete_from() == 0 && index != nullptr && index->phase() == v1::INDEX_ONLINE) {
+      if (CanScan(shards)) co_return co_await ContinueBuild(context, schema, set, shards);
       co_return co_await Build(context, set);
     }
   }
@@ -207,6 +183,24 @@ bool AddKeySets(v1::Schema* next) {
   return added > 0;
 }
 
+bool EndKeyBuild(uint64_t generation, Outcome outcome, Timestamp ended, v1::Schema* next) {
+  for (v1::KeySet& set : *next->mutable_key_sets()) {
+    if (set.generation() != generation || set.retired()) continue;
+    if (outcome == Outcome::kDone) {
+      if (set.complete_from() != 0) return false;
+      GRAPHDB_COVER("schema.key_set_built");
+      set.set_complete_from(ended.value());
+    }
+    set.set_retired(outcome != Outcome::kDone);
+    const v1::SchemaIndex* const constraint = txn::FindConstraint(*next, set);
+    for (v1::SchemaIndex& index : *next->mutable_indexes()) {
+      if (&index == constraint && outcome == Outcome::kDuplicate) index.set_has_duplicates(true);
+    }
+    return true;
+  }
+  return false;
+}
+
 bool HasKeyWork(const v1::MetaStateView& meta) {
   const v1::Schema& schema = meta.schema();
   const auto is_due = [&](const v1::KeySet& set) {
@@ -225,6 +219,7 @@ Task<bool> AdvanceKeySets(const Context& context) {
     if (meta.ok() && !HasKeyWork(*meta)) co_return true;
     absl::Status status = meta.status();
     if (status.ok()) status = co_await Step(context, meta->schema());
+    if (absl::IsCancelled(status)) co_return true;
     if (!status.ok()) co_return co_await context.router.Sleep(kIdlePause);
   }
 }

@@ -80,6 +80,13 @@ absl::Status CreationError(bool constraint, std::string message) {
                              std::move(message));
 }
 
+std::string BuildContinuesText(bool constraint, absl::string_view name) {
+  return absl::StrCat("the creation of ", constraint ? "constraint `" : "index `", name,
+                      "` continues in the background; SHOW INDEXES shows its progress, CALL "
+                      "db.awaitIndexes(seconds) waits for its outcome, and DROP ",
+                      constraint ? "CONSTRAINT" : "INDEX", " cancels it");
+}
+
 absl::Status NothingToDropError(bool constraint, absl::string_view name) {
   return DropError(constraint,
                    absl::StrCat(constraint ? "No such constraint; " : "There is no such index; ",

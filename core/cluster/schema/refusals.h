@@ -17,6 +17,8 @@ absl::Status ExistsError(const graph::IndexDefinition& rival, const graph::Index
 absl::Status LookupExistsError(const graph::IndexDefinition& lookup);
 absl::Status ReservedNameError();
 absl::Status CreationError(bool constraint, std::string message);
+// Ends the error of a CREATE that is stopped while it waits for the build.
+std::string BuildContinuesText(bool constraint, absl::string_view name);
 
 // `constraint` tells DROP CONSTRAINT from DROP INDEX.
 absl::Status NothingToDropError(bool constraint, absl::string_view name);

@@ -1,0 +1,255 @@
+#include "core/cluster/schema/constraint_scan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/threshold.h"
+#include "core/cluster/schema/await.h"
+#include "core/cluster/schema/barriers.h"
+#include "core/cluster/schema/scan_pages.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/scan_marks.h"
+#include "core/txn/client/uniqueness.h"
+
+namespace graphdb::cluster::schema {
+namespace {
+
+using Stage = v1::ScanMark::Stage;
+
+constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
+constexpr size_t kClusterPageElements = 32'000;
+constexpr size_t kGentlePageElements = 400;  // of a shard while clients are active
+constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
+// The meta leader then turns to other constraints, and notices whether it still leads.
+constexpr Duration kScanTurn = Duration::Seconds(5);
+constexpr Duration kGentleFor = Duration::Seconds(1);
+constexpr Duration kGentlePauseMax = Duration::Milliseconds(50);
+constexpr uint64_t kBackgroundTimestamps = 2;  // that others may take in a page without clients
+
+// Rough shares of the time that a constraint takes.
+constexpr double kIndexWeight = 4;
+double WeightOf(Stage stage) { return stage == v1::ScanMark::KEYS ? 5 : 1; }
+
+std::vector<Stage> StagesOf(const v1::IndexDefinition& constraint) {
+  std::vector<Stage> stages;
+  if (txn::ConstrainsProperties(constraint)) stages.push_back(v1::ScanMark::ELEMENTS);
+  if (constraint.unique()) stages.push_back(v1::ScanMark::NEIGHBORS);
+  if (constraint.unique() && !constraint.relationships()) stages.push_back(v1::ScanMark::KEYS);
+  return stages;
+}
+
+// Tells whether clients are active anywhere in the cluster, from the timestamps that they take.
+class ClientSensor {
+ public:
+  void Note(const ScannedPage& page, Instant now) {
+    const uint64_t own = std::max(last_.timestamps, page.timestamps) + kBackgroundTimestamps;
+    if (last_.read_at != Timestamp() && page.read_at.value() > last_.read_at.value() + own) {
+      active_until_ = now + kGentleFor;
+    }
+    measured_ = last_.read_at != Timestamp();
+    last_ = page;
+  }
+  bool IsActive(Instant now) const { return !measured_ || now < active_until_; }
+
+ private:
+  ScannedPage last_;
+  bool measured_ = false;
+  Instant active_until_;
+};
+
+txn::TransactionLimits LimitsOfScan(const NodeOptions& options) {
+  txn::TransactionLimits limits;
+  limits.page_nodes_max =
+      std::max<uint32_t>(1, options.tuning.scan_page_nodes / options.num_shards);
+  limits.piece_keys = options.tuning.piece_keys;
+  limits.piece_bytes = options.tuning.piece_bytes;
+  limits.one_shard_keys = options.tuning.one_shard_keys;
+  return limits;
+}
+
+class Scan {
+ public:
+  // `keys` is null if it cannot write any. `unique` is a timestamp that nothing else has used.
+  Scan(const control::Context& context, const v1::SchemaIndex& index, const v1::KeySet* keys,
+       v1::ScanMark mark, Timestamp unique)
+      : context_(context),
+        index_(index),
+        keys_(keys),
+        mark_(std::move(mark)),
+        manager_(context.router, context.env.random.Stream("schema.scan", unique.value()),
+                 LimitsOfScan(context.options)) {}
+
+  Task<absl::Status> AwaitUncheckedWrites() {
+    return schema::AwaitUncheckedWrites(manager_, index_.definition());
+  }
+
+  // It stores the position also after an error, so that the pages before it are not read again.
+  Task<absl::StatusOr<ScanOutcome>> Run(ScanDriver driver) {
+    absl::StatusOr<ScanOutcome> outcome = co_await RunStages(driver);
+    if (outcome.ok() && outcome->finished) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(outcome->ended, co_await context_.router.GetTimestamp());
+    } else if (unmarked_pages_ > 0) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreMark());
+    }
+    co_return outcome;
+  }
+
+ private:
+  Task<absl::StatusOr<ScanOutcome>> RunStages(ScanDriver driver) {
+    const Instant end = context_.router.Now() + kScanTurn;
+    ScanOutcome outcome;
+    for (const Stage stage : StagesOf(index_.definition())) {
+      // The elements of a constraint that is online have been tested.
+      const bool needless = (stage == v1::ScanMark::KEYS && keys_ == nullptr) ||
+                            (stage == v1::ScanMark::ELEMENTS && index_.phase() == v1::INDEX_ONLINE);
+      if (stage < mark_.stage() || needless) continue;
+      if (stage > mark_.stage()) Begin(stage);
+      for (bool open = true; open;) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(ScannedPage page, co_await ReadPage());
+        if (stage == v1::ScanMark::KEYS) outcome.keys = page.keys;
+        outcome.breach = std::move(page.breach);
+        outcome.finished =
+            outcome.breach.has_value() || page.keys != txn::KeyBuildStep::Outcome::kDone;
+        if (outcome.finished) co_return outcome;
+        ++unmarked_pages_;
+        open = page.next.has_value();
+        if (!open) break;
+        MoveBehind(page);
+        if (driver == ScanDriver::kStatement || context_.router.Now() >= end) {
+          co_return ScanOutcome();
+        }
+        if (unmarked_pages_ >= kPagesPerMark()) GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreMark());
+      }
+    }
+    outcome.finished = true;
+    co_return outcome;
+  }
+
+  void Begin(Stage stage) {
+    mark_.set_stage(stage);
+    mark_.clear_cursor();
+    mark_.clear_entries();
+    mark_.clear_percent();
+  }
+
+  void MoveBehind(const ScannedPage& page) {
+    mark_.set_cursor(page.next.value_or(""));
+    mark_.set_entries(mark_.entries() + page.entries);
+    const double share = mark_.stage() == v1::ScanMark::NEIGHBORS
+                             ? static_cast<double>(mark_.entries()) /
+                                   static_cast<double>(std::max(page.expected, mark_.entries() + 1))
+                             : ShareBefore(context_.router.map(), mark_.cursor());
+    mark_.set_percent(std::max(mark_.percent(), static_cast<uint32_t>(share * 100)));
+  }
+
+  // While clients are active, pages are small, and a pause of its length follows each.
+  txn::AsyncOr<ScannedPage> ReadPage() {
+    const Instant begun = context_.router.Now();
+    PageRequest request{context_, manager_, index_.definition(), std::nullopt};
+    if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
+    request.gently = clients_.IsActive(begun);
+    const size_t share =
+        request.gently ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
+    request.limit = static_cast<uint32_t>(std::clamp<size_t>(share, 1, kShardPageElements()));
+    absl::StatusOr<ScannedPage> page;
+    if (mark_.stage() == v1::ScanMark::ELEMENTS) {
+      page = co_await TestElements(request);
+    } else if (mark_.stage() == v1::ScanMark::NEIGHBORS) {
+      page = co_await FindNeighbors(request);
+    } else {
+      if (mark_.cursor().empty() && !GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")) {
+        GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitEarlierTransactions(context_)).status());
+      }
+      page = co_await WriteKeys(request, *keys_);
+    }
+    if (!page.ok()) co_return page;
+    const Instant now = context_.router.Now();
+    clients_.Note(*page, now);
+    if (request.gently && page->next.has_value()) {
+      (void)co_await context_.router.Sleep(std::min(now - begun, kGentlePauseMax));
+    }
+    co_return page;
+  }
+
+  // A refusal is no error: without its mark, a scan only begins again.
+  Task<absl::Status> StoreMark() {
+    unmarked_pages_ = 0;
+    control::ShardControls controls(1);
+    controls[0].first = ShardId(0);
+    *controls[0].second.mutable_scan_mark() = mark_;
+    co_return (co_await control::Control(context_, std::move(controls))).status();
+  }
+
+  const control::Context& context_;
+  const v1::SchemaIndex& index_;
+  const v1::KeySet* const keys_;
+  v1::ScanMark mark_;
+  txn::TransactionManager manager_;
+  ClientSensor clients_;
+  size_t unmarked_pages_ = 0;
+};
+
+}  // namespace
+
+bool CanScan(const control::ControlReplies& shards) {
+  return absl::c_all_of(shards, [](const v1::ShardControlReply& shard) {
+    return shard.cluster_version() >= shard::kSortedBuildsClusterVersion;
+  });
+}
+
+Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
+                                               const v1::Schema& schema,
+                                               const v1::SchemaIndex& index,
+                                               const control::ControlReplies& shards,
+                                               ScanDriver driver) {
+  const v1::KeySet* keys = txn::FindKeySet(schema, index.definition());
+  if (keys != nullptr && (keys->complete_from() != 0 || !AllVouchFor(shards, *keys)))
+    keys = nullptr;
+  v1::ScanMark mark;
+  mark.set_name(index.definition().name());
+  mark.set_created(index.created());
+  if (keys != nullptr) mark.set_generation(keys->generation());
+  const auto& marks = shards.front().scan_marks();
+  const auto stored =
+      absl::c_find_if(marks, [&](const v1::ScanMark& one) { return shard::IsSameScan(one, mark); });
+  const bool resumes = stored != marks.end();
+  if (driver == ScanDriver::kStatement && (resumes || keys != nullptr)) co_return ScanOutcome();
+  if (resumes) {
+    GRAPHDB_COVER("schema.scan_resumed");
+    mark = *stored;
+  }
+  if (!AllAcceptWrites(shards)) keys = nullptr;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp unique, co_await context.router.GetTimestamp());
+  Scan scan(context, index, keys, std::move(mark), unique);
+  if (!resumes && index.phase() == v1::INDEX_VALIDATING) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.AwaitUncheckedWrites());
+  }
+  co_return co_await scan.Run(driver);
+}
+
+double PercentDone(const v1::SchemaIndex& index, const control::ControlReplies& shards) {
+  if (index.phase() == v1::INDEX_ONLINE) return 100;
+  const v1::IndexDefinition& definition = index.definition();
+  double all = shard::StoredIndexesOf(definition).empty() ? 0 : kIndexWeight;
+  double done = all * PercentBuilt(shards, definition.name());
+  v1::ScanMark mark;
+  for (int i = 0; !shards.empty() && i < shards.front().scan_marks_size(); ++i) {
+    const v1::ScanMark& one = shards.front().scan_marks(i);
+    if (one.name() == definition.name() && one.created() == index.created()) mark = one;
+  }
+  for (const Stage stage : StagesOf(definition)) {
+    if (index.phase() == v1::INDEX_REBUILDING) break;
+    all += WeightOf(stage);
+    if (stage <= mark.stage())
+      done += WeightOf(stage) * (stage < mark.stage() ? 100 : mark.percent());
+  }
+  return all == 0 ? 0 : std::min(99.0, std::floor(done / all));
+}
+
+}  // namespace graphdb::cluster::schema

@@ -1,0 +1,47 @@
+// The scan of a constraint from cluster version 10: it checks the existing elements and writes the
+// unique keys (rules X5 and X7). It stores its position in the first shard, so that any node can
+// continue it.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/cluster/control/context.h"
+#include "core/cluster/control/shard_control.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/property_constraints.h"
+
+namespace graphdb::cluster::schema {
+
+enum class ScanDriver : uint8_t {
+  kMetaLeader,  // scans for some seconds
+  // Tries only a first page of each stage, so that a small graph need not wait for the meta leader.
+  // It writes no keys, because two writers could still be at work when the statement has ended.
+  kStatement,
+};
+
+struct ScanOutcome {
+  bool finished = false;  // otherwise the rest is unset
+  std::optional<txn::Breach> breach;
+  // Set if the keys have been written, or cannot be.
+  std::optional<txn::KeyBuildStep::Outcome> keys;
+  Timestamp ended;  // above every commit of the scan
+};
+
+// Whether every shard has the cluster version for ContinueScan.
+bool CanScan(const control::ControlReplies& shards);
+
+// `shards` have `schema`, of which `index` is a constraint that is validating, or online without
+// complete keys.
+Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
+                                               const v1::Schema& schema,
+                                               const v1::SchemaIndex& index,
+                                               const control::ControlReplies& shards,
+                                               ScanDriver driver);
+
+// Over the build of the index and all stages of the scan. It is 100 only if the index is online.
+double PercentDone(const v1::SchemaIndex& index, const control::ControlReplies& shards);
+
+}  // namespace graphdb::cluster::schema

@@ -1,0 +1,50 @@
+// The pages of the scan of a constraint, one function for each stage (v1::ScanMark::Stage).
+//
+// Each page is read at a timestamp of its own, so that a scan may take any time. That misses
+// nothing, because no new violation can be committed, and writers maintain the unique keys.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/cluster/control/context.h"
+#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/property_constraints.h"
+
+namespace graphdb::cluster::schema {
+
+// What it refers to outlives the page.
+struct PageRequest {
+  const control::Context& context;
+  txn::TransactionManager& manager;
+  const v1::IndexDefinition& constraint;
+  std::optional<std::string> cursor;  // unset for the first page
+  uint32_t limit = 0;                 // of each shard
+  bool gently = false;                // it writes to one shard at a time
+};
+
+struct ScannedPage {
+  std::optional<std::string> next;  // unset after the last page
+  std::optional<txn::Breach> breach;
+  txn::KeyBuildStep::Outcome keys = txn::KeyBuildStep::Outcome::kDone;
+  Timestamp read_at;
+  uint64_t timestamps = 0;  // that the page has taken from the oracle, at most
+  // Of FindNeighbors: the entries that it has passed, and an estimate of all.
+  uint64_t entries = 0;
+  uint64_t expected = 0;
+};
+
+// Tests each element against an existence, type or key constraint.
+txn::AsyncOr<ScannedPage> TestElements(PageRequest request);
+// Merges the index entries of all shards, and reads only the elements that share an index key.
+txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request);
+// Requires that no two nodes share a value. Each shard gets its keys in one transaction.
+txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set);
+
+// How far a cursor of TestElements or WriteKeys has come, from 0 to 1.
+double ShareBefore(const shard::ShardMap& map, const std::string& cursor);
+
+}  // namespace graphdb::cluster::schema
