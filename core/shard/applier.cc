@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/conflict_text.h"
+#include "core/shard/index/build.h"
 #include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
@@ -78,7 +79,7 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   if (kind == Body::kCollect) origin = Origin::kCollector;
   const DeriveContext context{reader_, nodes_, shard_, origin, additions_, HasKeysVersion()};
   GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive(context, state_.mutable_indexes(), batch_));
-  if (changed) PutState();
+  if (CloseOutdatedPart(*batch_, state_.mutable_indexes()) || changed) PutState();
   return absl::OkStatus();
 }
 
@@ -269,7 +270,11 @@ absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& pa
     return false;
   }
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
-  const LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
+  LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
+  if (part.builds_keys()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest, NewestKeyWrite(reader_, shard_));
+    options.keys_unchanged = newest <= start_ts;
+  }
   GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
   if (versions.newer.has_value()) {
     result_->conflict_key = *std::move(versions.newer);

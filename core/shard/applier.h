@@ -136,6 +136,7 @@ class Applier {
   storage::SlotSet slots_;
   // An entry commits at most one transaction.
   ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
+  bool key_write_noted_ = false;
   std::vector<size_t> additions_;  // as in DeriveContext
 };
 

@@ -25,6 +25,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   // Copied versions arrive without their unique keys (rule X7).
   const bool copies = state_.import().copying() || state_.live().role().mode() == v1::LIVE_FOLLOWER;
   if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_key_generations();
+  if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_scan_marks();
   const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
   if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteCollectDue(Timestamp(1));
   result_->control_refused = !accepted;
@@ -78,6 +79,8 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       GRAPHDB_RETURN_IF_ERROR(
           ApplyBuildStep(reader_, shard_, slots_, control.build_step(), &state_, batch_));
       return true;
+    case v1::ShardControl::kScanMark:
+      return ApplyScanMark(reader_, shard_, control.scan_mark(), &state_);
     case v1::ShardControl::kListRetries:
       result_->list_retries = control.list_retries();
       return true;
@@ -147,7 +150,11 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
                                      absl::string_view value, bool adds) {
   if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
-  if (storage::IsUniqueKey(key)) return absl::OkStatus();
+  if (storage::IsUniqueKey(key)) {
+    const bool notes = state_.cluster_version() >= kSortedBuildsClusterVersion &&
+                       !std::exchange(key_write_noted_, true);
+    return notes ? NoteKeyWrite(reader_, shard_, ts, batch_) : absl::OkStatus();
+  }
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));
     PutState();

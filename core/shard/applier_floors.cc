@@ -144,6 +144,10 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
   if (state_.import().copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
     return absl::OkStatus();
   }
+  // The load of an open part would bring back the entries of what is removed (rule X1).
+  if (FindOpenPart(state_.indexes()) != nullptr && !GRAPHDB_MUTANT("rule-X1.part-keeps-versions")) {
+    return absl::OkStatus();
+  }
   std::vector<storage::KeyRange> ranges = VersionRanges(slots_);
   for (const storage::SlotRange& span : slots_.ranges()) {
     ranges.push_back(storage::LogicalRange(storage::Tag::kUniqueKey, span));

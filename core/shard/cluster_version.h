@@ -46,6 +46,8 @@ inline constexpr uint32_t kAnalyzersClusterVersion = 10;
 inline constexpr uint32_t kTurnsClusterVersion = 10;
 // Adds sorted runs, which enter the engine as table files.
 inline constexpr uint32_t kRunsClusterVersion = 10;
+// Builds indexes by sorted tables, and checks a constraint in the order of its index.
+inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs

@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/image_read.h"
+#include "core/shard/index/constraint_search.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/page_relationships.h"
@@ -94,6 +95,7 @@ size_t EntriesMax(uint32_t limit, const ReadOptions& options) {
 absl::StatusOr<v1::SearchResult> SearchAny(const SearchContext& context,
                                            const v1::SearchNodes& search,
                                            const ReadOptions& options) {
+  if (search.has_constraint()) return SearchForConstraint(context, search);
   if (search.has_terms()) return SearchTerms(context, search);
   if (!search.has_vectors()) return Search(context, search);
   VectorPartRef unkept;

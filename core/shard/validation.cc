@@ -60,6 +60,11 @@ bool IsNewEdge(const v1::TxnWrite* write) {
   return write->create() && !write->tombstone() && TagOfKey(write->key()) == Tag::kEdge;
 }
 
+bool OverwritesKey(const std::string&) { return false; }
+bool OverwritesKey(const v1::TxnWrite* write) {
+  return !write->create() && storage::IsUniqueKey(write->key());
+}
+
 // Fills `live` and returns null, or returns the first key with a version above `ts`.
 template <typename Item>
 absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
@@ -73,7 +78,8 @@ absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
       std::all_of(items.begin(), items.end(), [](const Item& item) { return IsNewEdge(item); }) &&
       !GRAPHDB_MUTANT("rule-T1.late-copy-of-edges");
   for (const Item& item : items) {
-    if (options.skips_new_edges && IsNewEdge(item) && !(needs_an_edge && live->empty())) {
+    if ((options.skips_new_edges && IsNewEdge(item) && !(needs_an_edge && live->empty())) ||
+        (options.keys_unchanged && OverwritesKey(item))) {
       live->push_back(false);
       continue;
     }

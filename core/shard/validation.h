@@ -61,6 +61,8 @@ struct LookUpOptions {
   // The edges of a new relationship are taken to have no versions. Their keys contain its id, and
   // the same transaction creates the record of that id, which is looked up.
   bool skips_new_edges = false;
+  // No unique key has a version above the start, so only those that are created are looked up.
+  bool keys_unchanged = false;
 };
 absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp start_ts,
                                        const Touched& touched, const LookUpOptions& options = {});

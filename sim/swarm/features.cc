@@ -230,6 +230,11 @@ constexpr Feature kFeatures[] = {
     OnNodes(3, With(0, kLosesNode,
                     Setting("scrub", 15, 45, 2'500, kTransactions, "scrub.", &DrawScrubPeriod))),
     With(kPlanned, 0, Setting("schema-races", 25, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
+    With(kPlanned, 0,
+         Setting("builds", 25, 70, 3'000, kSchemas, "shard.index_part_ingested", &DrawBuilds)),
+    OnNodes(3, With(kPlanned | kOldVersion, kOldVersion,
+                    Setting("builds-upgrade", 12, 90, 6'000, kSchemas, "upgrade",
+                            &DrawBuildsInUpgrade))),
 
     OnNodes(1, Faults("power", 15, 20, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
     Faults("crashes", 25, 53, 4'000, "crash", &DrawKinds<kCrash>),

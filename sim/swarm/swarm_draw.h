@@ -83,6 +83,8 @@ void DrawLimits(Random& rng, RunOptions* options);
 void DrawSteps(Random& rng, RunOptions* options);
 void DrawRetries(Random& rng, RunOptions* options);
 void DrawSchemaRaces(Random& rng, RunOptions* options);
+void DrawBuilds(Random& rng, RunOptions* options);
+void DrawBuildsInUpgrade(Random& rng, RunOptions* options);
 void DrawLongPrepares(Random& rng, RunOptions* options);
 void DrawSearchPages(Random& rng, RunOptions* options);
 void DrawRewrites(Random& rng, RunOptions* options);

@@ -109,6 +109,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   NodeBeats beats_;
   storage::AdjacencyCache adjacency_;
   storage::NodeCache nodes_;
+  IndexParts parts_{env_};
   FlatMap<ShardId, Replica> replicas_;
   std::unique_ptr<MetaHost> meta_host_;
   const shard::ShardMap no_map_;

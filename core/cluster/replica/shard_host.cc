@@ -25,8 +25,6 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
                   raft::Options{}.max_proposal_bytes,
               "txn.commit_bytes_max: a commit has to fit a proposal");
 
-constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
-
 txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard,
                                       storage::NodeCache* nodes, const Router& router) {
   txn::ShardLeaderOptions out;
@@ -66,13 +64,14 @@ void AddClockLag(uint64_t lag_ms, v1::ShardControl* control) {
 }  // namespace
 
 ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-                     storage::AdjacencyCache& cache, storage::NodeCache& nodes)
+                     storage::AdjacencyCache& cache, storage::NodeCache& nodes, IndexParts& parts)
     : options_(options),
       env_(env),
       group_(group),
       router_(router),
       cache_(cache),
       nodes_(nodes),
+      parts_(parts),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
       leader_(LeaderOptions(options, env, group.group(), &nodes, router), env.kv, cache) {}
 
@@ -109,30 +108,6 @@ Completion<bool> ShardHost::Control(v1::ShardControl control) {
     applied.Resolve(response.has_control());
   });
   return applied;
-}
-
-void ShardHost::Build() {
-  if (building_ || !leader_.leading() || !leader_.state().needs_build_step) return;
-  building_ = true;
-  Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
-}
-
-// One step is in the log at a time, and a pause of its length follows it, so that clients keep most
-// of the node.
-Task<bool> ShardHost::RunBuildSteps() {
-  for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
-    v1::ShardControl control;
-    control.mutable_build_step()->set_entries_max(options_.tuning.build_step_entries);
-    if (!leader_.state().journal_begun) {
-      const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
-      if (!now.ok()) break;
-      control.mutable_build_step()->set_timestamp(now->value());
-    }
-    const Instant begun = env_.clock.Monotonic();
-    applied = co_await Control(std::move(control));
-    (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
-  }
-  co_return true;
 }
 
 void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
@@ -248,6 +223,10 @@ void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 
 void ShardHost::Applied(const raft::Entry& entry) {
   const uint64_t revision = leader_.state().schema_revision;
+  // Every replica begins a part at the entry that opens it. Whoever needs it repeats a failed read.
+  if (result_.kind == v1::ShardCommand::kControl && result_.state_changed) {
+    parts_.Follow(group_.group()).IgnoreError();
+  }
   Step(txn::shard_event::Applied{entry.index, std::move(result_)});
   // A client waits for a new index. Other work starts with the next tick, so that it does not
   // delay the writes that a cutover has held.
@@ -266,6 +245,7 @@ void ShardHost::ReadFailed(raft::ReadId id) {
 }
 
 absl::Status ShardHost::Restored() {
+  parts_.Drop(group_.group());
   cache_.Clear();
   if (!GRAPHDB_MUTANT("storage.nodes-survive-install")) nodes_.Clear();
   return CheckShardVersion(options_, group_.group(), env_.kv);

@@ -11,6 +11,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/hold_clock.h"
+#include "core/cluster/replica/index_parts.h"
 #include "core/cluster/replica/state_machine.h"
 #include "core/cluster/topology/router.h"
 #include "core/env/inbox.h"
@@ -32,9 +34,9 @@ class ShardHost final : public StateMachine {
  public:
   using Reply = absl::AnyInvocable<void(v1::ShardResponse)>;
 
-  // The caches are of the node's engine, and are shared by its shards.
+  // The caches and `parts` are of the node's engine, and are shared by its shards.
   ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-            storage::AdjacencyCache& cache, storage::NodeCache& nodes);
+            storage::AdjacencyCache& cache, storage::NodeCache& nodes, IndexParts& parts);
 
   void Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness = {});
 
@@ -64,6 +66,7 @@ class ShardHost final : public StateMachine {
   // Starts to build the shard's indexes and counts, unless that is under way or not needed.
   void Build();
   Task<bool> RunBuildSteps();
+  Task<std::optional<v1::BuildStep>> NextBuildStep();  // unset: there is none now
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);
   void Step(txn::ShardEvent event);
@@ -81,6 +84,7 @@ class ShardHost final : public StateMachine {
   Router& router_;
   storage::AdjacencyCache& cache_;
   storage::NodeCache& nodes_;
+  IndexParts& parts_;
   shard::ShardStateMachine machine_;
   txn::ShardLeader leader_;
   HoldClock hold_clock_;

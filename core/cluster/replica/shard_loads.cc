@@ -3,7 +3,9 @@
 #include <google/protobuf/wire_format_lite.h>
 
 #include <optional>
+#include <utility>
 
+#include "core/base/status_macros.h"
 #include "core/cluster/replica/shard_host.h"
 
 namespace graphdb::cluster {
@@ -32,10 +34,16 @@ std::optional<v1::ShardCommand> SmallControlOf(const raft::Entry& entry) {
 
 bool ShardHost::NeedsLoad(const raft::Entry& entry) {
   const std::optional<v1::ShardCommand> command = SmallControlOf(entry);
-  return command.has_value() && command->control().has_ingest_run();
+  return command.has_value() &&
+         (command->control().has_ingest_run() || command->control().build_step().has_ingest_part());
 }
 
 Task<absl::StatusOr<PreparedLoad>> ShardHost::PrepareLoad(const raft::Entry& entry) {
+  const v1::ShardCommand command = SmallControlOf(entry).value_or(v1::ShardCommand());
+  if (command.control().has_build_step()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(auto entries, co_await parts_.Take(group_.group(), command));
+    co_return PreparedLoad{std::move(entries), ""};
+  }
   co_return PreparedLoad();
 }
 

@@ -101,6 +101,9 @@ void Statement::Stop(absl::StatusCode code, v1::ErrorReason reason, const std::s
   } else if (partial_effect_) {
     Answer(ErrorResponse(code, v1::PARTIALLY_APPLIED,
                          absl::StrCat(subject, what, "; its earlier transactions stay committed")));
+  } else if (!control_->continues.empty()) {
+    Answer(ErrorResponse(code, may_commit() ? v1::OUTCOME_UNKNOWN : reason,
+                         absl::StrCat("the statement ", what, ", but ", control_->continues)));
   } else if (may_commit() && !GRAPHDB_MUTANT("statement.stop-reports-commit")) {
     Answer(ErrorResponse(code, v1::OUTCOME_UNKNOWN,
                          absl::StrCat(subject, what, " and may still commit")));

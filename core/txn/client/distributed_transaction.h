@@ -76,6 +76,8 @@ struct KeyBuildStep {
   std::optional<std::string> next;  // unset after the last page
 };
 
+using KeyHolders = std::vector<std::pair<std::string, ElementId>>;  // unique keys and their nodes
+
 class DistributedTransaction final : public GraphTransaction {
  public:
   // `identity` is whole but for home_slot. One that is read_only commits nothing,
@@ -116,6 +118,10 @@ class DistributedTransaction final : public GraphTransaction {
 
   // Writes the missing unique keys of one page of nodes (rule X7).
   AsyncOr<KeyBuildStep> BuildKeys(v1::KeySet set, std::optional<std::string> cursor);
+  AsyncOr<KeyBuildStep::Outcome> BuildKeysOf(v1::KeySet set, std::vector<ElementId> nodes);
+  // Writes keys without reading them. It must have begun after every shard had reached cluster
+  // version 10, and before their nodes were read.
+  void PutBuiltKeys(KeyHolders keys);
 
   size_t MemoryBytes() const override;
   bool validates_reads() const override { return !read_only_; }
@@ -272,6 +278,7 @@ class DistributedTransaction final : public GraphTransaction {
   absl::Status ClaimKey(const v1::KeySet& set, std::string key, const graph::Node& node,
                         bool relies);
   void PutUniqueKey(std::string key, std::optional<std::string> value, bool create);
+  AsyncOr<KeyBuildStep::Outcome> AddMissingKeys(v1::KeySet set, std::vector<graph::Node> nodes);
   std::string DescribeConflict() const;
   // After VERDICT_KEY_TAKEN: the violation, or a conflict if there is none.
   Task<absl::Status> ExplainTakenKey();
@@ -337,6 +344,7 @@ class DistributedTransaction final : public GraphTransaction {
   bool committed_ = false;
   bool copied_ = false;
   bool past_ = false;
+  bool builds_keys_ = false;
 };
 
 // Carries one coordinator's effects out over a client; lives until the last

@@ -30,6 +30,7 @@ constexpr Threshold kNodesPerCheck{"constraint-nodes", 2'000};
 constexpr bool kEntities[] = {false, true};  // whether they are relationships
 // No cursor of a search begins with it, because no shard has this number.
 constexpr absl::string_view kKeyCursor = "\xff\xff";
+constexpr char kBuildResult[] = "unique keys";  // tells its retry record from those of clients
 
 absl::StatusOr<std::optional<graph::Node>> ElementOf(absl::string_view key,
                                                      const std::string* record) {
@@ -401,10 +402,38 @@ AsyncOr<KeyBuildStep> DistributedTransaction::BuildKeys(v1::KeySet set,
   search.label = set.label();
   DistributedTransaction reader(manager_, identity_, /*read_only=*/true);
   GRAPHDB_CO_ASSIGN_OR_RETURN(ElementPage page, co_await reader.FindElements(search, cursor));
-  KeyBuildStep step{KeyBuildStep::Outcome::kDone, std::move(page.next)};
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const KeyBuildStep::Outcome outcome,
+                              co_await AddMissingKeys(std::move(set), std::move(page.nodes)));
+  co_return KeyBuildStep{outcome, std::move(page.next)};
+}
+
+AsyncOr<KeyBuildStep::Outcome> DistributedTransaction::BuildKeysOf(v1::KeySet set,
+                                                                   std::vector<ElementId> nodes) {
+  DistributedTransaction reader(manager_, identity_, /*read_only=*/true);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(auto found, co_await reader.GetNodes(std::move(nodes)));
+  std::vector<graph::Node> live;
+  for (std::optional<graph::Node>& node : found) {
+    if (node.has_value()) live.push_back(*std::move(node));
+  }
+  co_return co_await AddMissingKeys(std::move(set), std::move(live));
+}
+
+void DistributedTransaction::PutBuiltKeys(KeyHolders keys) {
+  SetResult(kBuildResult);
+  builds_keys_ = true;
+  for (auto& [key, node] : keys) {
+    write_bytes_ += key.size() + sizeof(uint64_t);
+    writes_.emplace_hint(writes_.end(), std::move(key),
+                         Buffered{shard::EncodeHolder(node), false, ++last_write_});
+  }
+}
+
+AsyncOr<KeyBuildStep::Outcome> DistributedTransaction::AddMissingKeys(
+    v1::KeySet set, std::vector<graph::Node> nodes) {
+  SetResult(kBuildResult);
   std::vector<std::string> keys;
   std::vector<std::string> holders;
-  for (const graph::Node& node : page.nodes) {
+  for (const graph::Node& node : nodes) {
     const std::optional<std::string> value = ConstrainedValue(set, node);
     if (!value.has_value()) continue;
     keys.push_back(shard::UniqueKeyOf(*value, set.generation()));
@@ -414,13 +443,11 @@ AsyncOr<KeyBuildStep> DistributedTransaction::BuildKeys(v1::KeySet set,
   for (size_t i = 0; i < keys.size(); ++i) {
     if (stored[i] == holders[i]) continue;
     if (stored[i].has_value() || writes_.contains(keys[i])) {
-      step.outcome =
-          stored[i] == "" ? KeyBuildStep::Outcome::kVoid : KeyBuildStep::Outcome::kDuplicate;
-      break;
+      co_return stored[i] == "" ? KeyBuildStep::Outcome::kVoid : KeyBuildStep::Outcome::kDuplicate;
     }
     PutUniqueKey(std::move(keys[i]), std::move(holders[i]), false);
   }
-  co_return step;
+  co_return KeyBuildStep::Outcome::kDone;
 }
 
 }  // namespace graphdb::txn

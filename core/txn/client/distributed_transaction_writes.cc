@@ -164,6 +164,7 @@ v1::TxnPart DistributedTransaction::CommonFields() const {
   v1::TxnPart part;
   part.set_schema_revision(schema_->revision());
   part.set_priority(priority_.value_or(0));
+  part.set_builds_keys(builds_keys_);
   return part;
 }
 

@@ -79,6 +79,8 @@ struct RunControl {
   absl::Status stop;
   // Set by the manager while this or an earlier attempt may have committed or may still commit.
   bool may_commit = false;
+  // What goes on in the background if the request is stopped now, for its error. May be empty.
+  std::string continues;
   Contention contention;
 };
 

@@ -35,6 +35,10 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
   if (control.has_recount() && replica.state().cluster_version < shard::kIntegrityClusterVersion) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
+  if (control.has_scan_mark() &&
+      replica.state().cluster_version < shard::kSortedBuildsClusterVersion) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.
   if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
     floor.Raise(Timestamp(control.close()));
