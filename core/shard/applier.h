@@ -156,6 +156,7 @@ class Applier {
   ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
   std::vector<size_t> additions_;              // as in DeriveContext
   std::vector<storage::GarbageItem> garbage_;  // that the entry will queue
+  bool key_write_noted_ = false;
 };
 
 }  // namespace graphdb::shard

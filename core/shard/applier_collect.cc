@@ -9,6 +9,7 @@
 #include "core/shard/applier.h"
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
+#include "core/shard/index/build.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/collect.h"
 #include "core/storage/element_keys.h"
@@ -118,6 +119,10 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
   }
   // Imported versions arrive in any order, and reads still need the versions below them.
   if (state_.import().copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
+    return absl::OkStatus();
+  }
+  // The load of an open part would bring back the entries of what is removed (rule X1).
+  if (FindOpenPart(state_.indexes()) != nullptr && !GRAPHDB_MUTANT("rule-X1.part-keeps-versions")) {
     return absl::OkStatus();
   }
   storage::CollectOptions options;

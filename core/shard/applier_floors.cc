@@ -13,7 +13,6 @@
 #include "core/shard/applier.h"
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
-#include "core/shard/index/build.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"

@@ -110,6 +110,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   NodeBeats beats_;
   storage::AdjacencyCache adjacency_;
   storage::NodeCache nodes_;
+  IndexParts parts_{env_};
   FlatMap<ShardId, Replica> replicas_;
   SnapshotTurns turns_{[this](ShardId group) { return Find(group)->receives_snapshot(); }};
   std::unique_ptr<MetaHost> meta_host_;

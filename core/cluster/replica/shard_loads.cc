@@ -44,7 +44,9 @@ absl::StatusOr<v1::ShardStateRecord> StateBeforeLoad(const env::KvReader& reader
 
 bool ShardHost::NeedsLoad(const raft::Entry& entry) {
   const std::optional<v1::ShardCommand> command = SmallControlOf(entry);
-  if (!command.has_value() || !command->control().has_ingest_run()) return false;
+  if (!command.has_value()) return false;
+  if (command->control().build_step().has_ingest_part()) return true;
+  if (!command->control().has_ingest_run()) return false;
   const absl::StatusOr<v1::ShardStateRecord> state = StateBeforeLoad(env_.kv, group_.group());
   if (!state.ok()) return true;  // PrepareLoad reports it
   return command->epoch() == state->epoch() &&
@@ -53,6 +55,10 @@ bool ShardHost::NeedsLoad(const raft::Entry& entry) {
 
 Task<absl::StatusOr<PreparedLoad>> ShardHost::PrepareLoad(const raft::Entry& entry) {
   const v1::ShardCommand command = SmallControlOf(entry).value_or(v1::ShardCommand());
+  if (command.control().has_build_step()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(auto entries, co_await parts_.Take(group_.group(), command));
+    co_return PreparedLoad{std::move(entries), ""};
+  }
   co_return co_await LoadRun(command.control().ingest_run());
 }
 

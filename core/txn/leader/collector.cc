@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
+#include "core/shard/index/build.h"
 
 namespace graphdb::txn {
 namespace {
@@ -25,6 +26,10 @@ bool Collector::HasQueue() const {
 bool Collector::IsDue() const {
   const shard::ShardStateView& state = replica_.state();
   if (HasQueue() && state.import.copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
+    return false;
+  }
+  if (state.indexes.has_value() && shard::FindOpenPart(*state.indexes) != nullptr &&
+      !GRAPHDB_MUTANT("rule-X1.part-keeps-versions")) {
     return false;
   }
   return state.walking ||
