@@ -55,6 +55,8 @@ inline constexpr uint32_t kDeltaClusterVersion = 10;
 inline constexpr uint32_t kSortedImportClusterVersion = 10;
 // Builds indexes by sorted tables, and checks a constraint in the order of its index.
 inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
+// Stores the checkpoint of a full snapshot in the state of the backup.
+inline constexpr uint32_t kResumedBackupClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
