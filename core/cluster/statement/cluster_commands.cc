@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cluster/api/batch_report.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/statement/registry.h"
 
@@ -29,6 +30,7 @@ class Commands final : public cypher::TransactionCommands {
                        running.status(), running.started_unix_ms(), running.elapsed_ms(),
                        running.memory_bytes(), running.conflicts(), running.waiting_for(),
                        running.user()});
+        if (running.has_batches()) all.back().progress = DescribeBatches(running.batches());
       }
     }
     co_return all;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/cluster/statement/catalog.h"
+#include "core/cluster/statement/driving_reads.h"
 #include "core/cluster/statement/image_cache.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
@@ -61,12 +62,15 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       plans_(options.tuning.plans_kept),
       image_plans_(options.tuning.plans_kept),
       registry_(std::make_unique<statement::Registry>(options, env)),
-      open_(std::make_unique<statement::OpenTransactions>(env, transactions_)) {}
+      open_(std::make_unique<statement::OpenTransactions>(env, transactions_)),
+      driving_(std::make_unique<statement::DrivingReads>(
+          shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))) {}
 
 Gateway::~Gateway() = default;
 
 void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands) {
   cluster_ = &cluster;
+  driving_->Attach(cluster);
   make_schema_commands_ = make_schema_commands;
   catalog_ = std::make_unique<statement::CatalogCache>(cluster);
   images_ = std::make_unique<statement::ImageCache>(cluster, transactions_, *catalog_);
@@ -74,6 +78,7 @@ void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_sc
 
 void Gateway::Tick() {
   transactions_.Tick();
+  driving_->Tick();
   if (images_ != nullptr) images_->Tick();
 }
 
@@ -218,10 +223,13 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
   auto client =
       ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
   client.user = user;
+  client.in_batches = plan.ok() && (*plan)->has_inner_transactions() && !request.has_transaction();
+  client.wants_progress = request.query().report_progress();
   auto run = [this, plan = std::move(plan), user = std::move(user)](
                  statement::Statement& statement, v1::ClientRequest admitted) mutable {
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
     hooks.csv_files = env_.csv_files;
+    hooks.driving = driving_.get();
     hooks.unix_ms = env_.clock.WallUnixMilliseconds();
     hooks.began = env_.clock.Monotonic();
     if (plan.ok() && (*plan)->may_use_image() && options_.read_cache_bytes > 0) {

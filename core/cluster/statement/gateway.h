@@ -35,6 +35,7 @@ struct Context;
 }
 namespace statement {
 class CatalogCache;
+class DrivingReads;
 class ImageCache;
 class OpenTransactions;
 class Registry;
@@ -86,6 +87,7 @@ class Gateway {
   cypher::PlanCache image_plans_;
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
+  const std::unique_ptr<statement::DrivingReads> driving_;
   const control::Context* cluster_ = nullptr;
   MakeSchemaCommands make_schema_commands_ = nullptr;
   std::unique_ptr<statement::CatalogCache> catalog_;

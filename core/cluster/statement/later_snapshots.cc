@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/status_macros.h"
+#include "core/cluster/statement/patient_client.h"
 #include "core/cluster/statement/worker_transaction.h"
 
 namespace graphdb::cluster::statement {
@@ -18,29 +19,44 @@ txn::AsyncOr<std::string> LendSnapshot(txn::GraphTransaction& transaction, Snaps
   co_return std::string();
 }
 
-}  // namespace
-
-txn::AsyncOr<txn::GraphTransaction*> LaterSnapshots::Open(txn::TransactionManager& manager,
-                                                          Statement& statement, size_t large_read) {
-  co_await statement.ToLoop();
-  GRAPHDB_CO_RETURN_IF_ERROR(statement.stopped());
+txn::AsyncOr<txn::GraphTransaction*> BeginSnapshot(txn::TransactionManager& manager,
+                                                   Completion<bool> closed) {
   txn::RunRequest how;
   how.read_only = how.once = true;
   SnapshotBegun begun;
-  const Completion<bool> closed;
   const txn::TransactionManager::Body body = [begun, closed](txn::GraphTransaction& transaction) {
     return LendSnapshot(transaction, begun, closed);
   };
   Spawn(manager.Run(how, body), [begun](const absl::StatusOr<txn::RunOutcome>& outcome) mutable {
     if (!begun.resolved()) begun.Resolve(outcome.status());
   });
-  GRAPHDB_CO_ASSIGN_OR_RETURN(txn::GraphTransaction* const transaction, co_await begun);
-  opened_.push_back({Adapt(statement, *transaction, large_read), closed});
-  co_return opened_.back().adapted.get();
+  co_return co_await begun;
 }
 
-void LaterSnapshots::Close() {
+}  // namespace
+
+txn::AsyncOr<txn::GraphTransaction*> LaterSnapshots::Open(txn::TransactionManager& manager,
+                                                          Statement& statement, size_t large_read) {
+  co_await statement.ToLoop();
+  for (;;) {  // ends when the statement is stopped
+    GRAPHDB_CO_RETURN_IF_ERROR(statement.stopped());
+    const Completion<bool> closed;
+    const absl::StatusOr<txn::GraphTransaction*> begun = co_await BeginSnapshot(manager, closed);
+    if (begun.ok()) {
+      manager.client().BeginReads((*begun)->start_ts(), &statement.stopped());
+      opened_.push_back(
+          {Adapt(statement, **begun, large_read, nullptr, CountAsProgress(statement)), closed});
+      co_return opened_.back().adapted.get();
+    }
+    if (!absl::IsUnavailable(begun.status())) co_return begun.status();
+    statement.NoteObstacle(begun.status());
+    (void)co_await statement.Pause(kOutagePause);
+  }
+}
+
+void LaterSnapshots::Close(txn::TransactionManager& manager, const Statement& statement) {
   for (Opened& one : std::exchange(opened_, {})) {
+    manager.client().EndReads(one.adapted->start_ts(), &statement.stopped());
     one.adapted.reset();
     one.closed.Resolve(true);
   }

@@ -22,7 +22,7 @@ class LaterSnapshots {
   txn::AsyncOr<txn::GraphTransaction*> Open(txn::TransactionManager& manager, Statement& statement,
                                             size_t large_read);
   // On the loop, when no read is under way.
-  void Close();
+  void Close(txn::TransactionManager& manager, const Statement& statement);
 
  private:
   struct Opened {

@@ -2,6 +2,7 @@
 
 #include <google/protobuf/io/coded_stream.h>
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +13,9 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/statement/batch_runner.h"
 #include "core/cluster/statement/deferred_reads.h"
+#include "core/cluster/statement/driving_reads.h"
 #include "core/cluster/statement/later_snapshots.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
@@ -32,7 +35,6 @@ constexpr Threshold kInlineRequestBytesMax{"inline-request-bytes", 256u << 10};
 constexpr size_t kElementsPerStep = 16;
 // A contended step sends no rows before its turn, up to this many times the backlog of a client.
 constexpr size_t kHeldBacklogs = 16;
-constexpr Duration kSettlePause = Duration::Milliseconds(100);
 
 v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text) {
   const absl::Status rendered = cypher::RenderError(status, text);
@@ -73,8 +75,6 @@ v1::ClientResponse PartiallyApplied(v1::ClientResponse response) {
   error->set_code(static_cast<int32_t>(absl::StatusCode::kFailedPrecondition));
   error->set_reason(v1::PARTIALLY_APPLIED);
   error->clear_redirect();
-  absl::StrAppend(error->mutable_message(),
-                  "\nEarlier transactions of CALL { } IN TRANSACTIONS may have committed.");
   return response;
 }
 
@@ -110,11 +110,6 @@ class QueryRun {
   txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction,
                                     statement::ImageChoice* choice);
   Task<absl::Status> RunTasks(std::vector<cypher::ParallelTask*> tasks);
-  // Transactions of CALL { } IN TRANSACTIONS that run at the same time.
-  Task<std::vector<absl::Status>> RunInners(std::vector<cypher::InnerBody> bodies);
-  Task<absl::Status> RunInner(cypher::InnerBody body, uint64_t session);
-  txn::AsyncOr<std::string> AttemptInner(const cypher::InnerBody& body,
-                                         txn::GraphTransaction& transaction);
   txn::AsyncOr<txn::RunOutcome> RunStep();
   Task<absl::Status> AttemptStep(txn::GraphTransaction& transaction);
   // `random` is as it was before the step.
@@ -139,14 +134,14 @@ class QueryRun {
   statement::ResultStream results_;
   cypher::DatumMap parameters_;
   size_t request_bytes_ = 0;  // of the text and the parameters, in an open transaction
-  txn::TransactionManager* manager_ = nullptr;  // set by Run
+  txn::TransactionManager* manager_ = nullptr;  // of its own transaction; set by Run
   bool streams_ = false;
   size_t held_bytes_max_ = 0;  // of the result, before it begins to stream
   bool reads_copy_ = false;    // at a timestamp of the other side of a live migration
   bool discarded_ = false;     // execution was ended early, because the client wants no more rows
   bool plan_as_profile_ = false;
   bool on_system_database_ = false;
-  statement::Baton baton_;
+  std::optional<statement::BatchRunner> batches_;  // set if the statement runs in batches
   statement::LaterSnapshots snapshots_;
   absl::Status last_error_;  // of the attempt before
 };
@@ -227,9 +222,11 @@ cypher::ExecuteOptions QueryRun::Options() {
   options.plan_as_profile = plan_as_profile_;
   options.server = hooks_.server.get();
   options.on_system_database = on_system_database_;
-  if (hooks_.open == nullptr) {
-    options.run_transactions = [this](std::vector<cypher::InnerBody> bodies) {
-      return RunInners(std::move(bodies));
+  if (batches_.has_value()) {
+    // The rows are sent as they come, and a refusal would leave the work half done.
+    if (streams_) options.limits.result_rows_max = UINT64_MAX;
+    options.run_transactions = [this](std::vector<cypher::InnerTransaction> batches) {
+      return batches_->Run(std::move(batches));
     };
     options.new_snapshot = [this] { return snapshots_.Open(*manager_, statement_, LargeRead()); };
   }
@@ -322,6 +319,8 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
     after_reads = [this, choice](size_t elements) {
       return choice->AfterReads(elements, !results_.sent_any());
     };
+  } else if (batches_.has_value()) {
+    after_reads = statement::CountAsProgress(statement_);
   }
   const auto graph =
       statement::Adapt(statement_, transaction, LargeRead(), nullptr, std::move(after_reads));
@@ -361,71 +360,17 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
                      last_error_.message(), ")"));
   }
   manager_->client().BeginReads(transaction.start_ts(), &statement_.stopped());
+  if (batches_.has_value()) hooks_.driving->Keep(transaction.start_ts());
   absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
   co_await statement_.ToLoop();
-  snapshots_.Close();
+  snapshots_.Close(*manager_, statement_);
+  if (batches_.has_value()) hooks_.driving->Forget(transaction.start_ts());
   manager_->client().EndReads(transaction.start_ts(), &statement_.stopped());
   (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
   last_error_ = stored.status();
   (void)statement_.Unread();  // nothing is committed for a client that has gone
   GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
   co_return stored;
-}
-
-txn::AsyncOr<std::string> QueryRun::AttemptInner(const cypher::InnerBody& body,
-                                                 txn::GraphTransaction& transaction) {
-  co_await baton_.Take();
-  auto graph = statement::Adapt(statement_, transaction, LargeRead(), &baton_);
-  manager_->client().BeginReads(transaction.start_ts(), &statement_.stopped());
-  absl::Status status = co_await body(*graph);
-  co_await statement_.ToLoop();
-  manager_->client().EndReads(transaction.start_ts(), &statement_.stopped());
-  graph.reset();
-  if (status.ok()) {
-    (void)statement_.Unread();
-    status = statement_.stopped();
-  }
-  if (status.ok() && transaction.has_writes()) statement_.NotePartialEffect();
-  baton_.Pass();
-  GRAPHDB_CO_RETURN_IF_ERROR(status);
-  co_return std::string();
-}
-
-Task<std::vector<absl::Status>> QueryRun::RunInners(std::vector<cypher::InnerBody> bodies) {
-  co_await statement_.ToLoop();
-  // A body that has begun may use the random numbers on a worker.
-  std::vector<uint64_t> sessions(bodies.size());
-  for (uint64_t& session : sessions) session = hooks_.random.Next() | 1;
-  std::vector<Completion<absl::Status>> ends(bodies.size());
-  for (size_t i = 0; i < bodies.size(); ++i) {
-    Spawn(RunInner(std::move(bodies[i]), sessions[i]),
-          [end = ends[i]](absl::Status status) mutable { end.Resolve(std::move(status)); });
-  }
-  std::vector<absl::Status> statuses;
-  for (Completion<absl::Status>& end : ends) {
-    absl::Status status = co_await end;
-    statuses.push_back(std::move(status));
-  }
-  (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
-  co_return statuses;
-}
-
-Task<absl::Status> QueryRun::RunInner(cypher::InnerBody body, uint64_t session) {
-  GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
-  txn::RunRequest how;
-  how.session = session;
-  how.sequence = 1;
-  how.control = statement_.control();
-  const txn::TransactionManager::Body attempt = [&](txn::GraphTransaction& transaction) {
-    return AttemptInner(body, transaction);
-  };
-  absl::Status status = (co_await manager_->Run(how, attempt)).status();
-  for (how.retry = true; absl::IsUnknown(status) && statement_.stopped().ok();) {
-    ++how.attempt;
-    (void)co_await statement_.Pause(kSettlePause);
-    status = (co_await manager_->Run(how, attempt)).status();
-  }
-  co_return statement_.stopped().ok() ? status : statement_.stopped();
 }
 
 Task<absl::Status> QueryRun::AttemptStep(txn::GraphTransaction& transaction) {
@@ -499,6 +444,10 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
     how.read_only = how.once = true;
     how.control = nullptr;  // it is that of the inner transactions
   }
+  if (statement_.in_batches()) {
+    batches_.emplace(statement_, manager, hooks_.random, LargeRead());
+    manager_ = &hooks_.driving->manager();
+  }
   reads_copy_ = how.read_at != Timestamp();
   // If a shifted read fails, the primary answers it instead; so it must not have sent anything.
   streams_ = hooks_.open != nullptr || (how.read_only && how.read_at == Timestamp());
@@ -506,7 +455,7 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
   const txn::TransactionManager::Body body = [this](txn::GraphTransaction& transaction) {
     return Attempt(transaction);
   };
-  txn::AsyncOr<txn::RunOutcome> run = hooks_.open != nullptr ? RunStep() : manager.Run(how, body);
+  txn::AsyncOr<txn::RunOutcome> run = hooks_.open != nullptr ? RunStep() : manager_->Run(how, body);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const txn::RunOutcome outcome, co_await std::move(run));
   (void)statement_.memory().Hold(statement::Reservation::Part::kTransaction, 0);
   if (outcome.duplicate) {

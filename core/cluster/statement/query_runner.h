@@ -27,6 +27,10 @@
 
 namespace graphdb::cluster {
 
+namespace statement {
+class DrivingReads;
+}
+
 struct QueryHooks {
   Random random;  // of rand()
   const Tuning& tuning;
@@ -37,6 +41,7 @@ struct QueryHooks {
   int64_t unix_ms = 0;  // when the statement began
   // If set, the statement is a step of this transaction and commits nothing.
   statement::TransactionSteps* open = nullptr;
+  statement::DrivingReads* driving = nullptr;  // required if the statement runs in batches
   std::unique_ptr<const cypher::ServerInfo> server = nullptr;  // may be null
   // Set if the statement may read an image of the graph instead of the shards.
   statement::ImageCache* images = nullptr;

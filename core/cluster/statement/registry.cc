@@ -25,7 +25,9 @@ std::string Shortened(const std::string& text) {
 }
 
 std::string StatusOf(const Statement& statement) {
-  if (!statement.stopped().ok() && !statement.may_commit()) return "Stopping";
+  const bool commits =
+      statement.in_batches() ? statement.batches().in_doubt() > 0 : statement.may_commit();
+  if (!statement.stopped().ok() && !commits) return "Stopping";
   const std::string& blocker = statement.control()->contention.blocked_by;
   if (!blocker.empty()) return absl::StrCat("Blocked by: [", blocker, "]");
   switch (statement.phase()) {
@@ -36,7 +38,7 @@ std::string StatusOf(const Statement& statement) {
     case Statement::Phase::kRunning:
       break;
   }
-  return statement.may_commit() ? "Committing" : "Running";
+  return commits ? "Committing" : "Running";
 }
 
 }  // namespace
@@ -56,15 +58,8 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   entry->is_begin = request.has_begin();
   entry->text = entry->is_begin ? "BEGIN" : Shortened(request.query().text());
   entry->started = env_.clock.Monotonic();
-  entry->default_timeout = request.timeout_ms() == 0;
-  const uint32_t default_ms = entry->is_begin ? kTimeoutMsMax : kDefaultTimeoutMs;
-  entry->timeout_ms =
-      entry->default_timeout ? default_ms : std::min(request.timeout_ms(), kTimeoutMsMax);
-  const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
-  entry->statement.control()->deadline = entry->started + timeout;
   if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
-  entry->timer =
-      env_.scheduler.After(timeout, "client.timeout", [this, entry] { OnTimeout(entry); });
+  ArmTimeout(entry, request);
   entry->request_bytes = request.ByteSizeLong() * kMemoryPerRequestByte;
   entry->request = std::move(request);
   entry->run = std::move(run);
@@ -73,6 +68,23 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   if (TryToAdmit(entry)) return;
   entry->statement.SetPhase(Statement::Phase::kWaitingForMemory);
   waiting_.push_back(entry);
+}
+
+// Rule J4: only a limit that the user has chosen bounds the whole of a statement in batches.
+void Registry::ArmTimeout(const EntryRef& entry, const v1::ClientRequest& request) {
+  Statement& statement = entry->statement;
+  const bool in_batches = statement.in_batches();
+  entry->default_timeout = request.timeout_ms() == 0;
+  const bool per_batch =
+      in_batches && (entry->default_timeout || request.query().timeout_per_batch());
+  const uint32_t default_ms = entry->is_begin || in_batches ? kTimeoutMsMax : kDefaultTimeoutMs;
+  const uint32_t most_ms = in_batches && !per_batch ? UINT32_MAX : kTimeoutMsMax;
+  entry->timeout_ms = entry->default_timeout ? default_ms : std::min(request.timeout_ms(), most_ms);
+  const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
+  statement.control()->deadline = entry->started + timeout;
+  if (per_batch) statement.LimitStalls(timeout);
+  entry->timer =
+      env_.scheduler.After(timeout, "client.timeout", [this, entry] { OnTimeout(entry); });
 }
 
 bool Registry::TryToAdmit(const EntryRef& entry) {
@@ -113,13 +125,17 @@ void Registry::AdmitWaiting() {
 
 // A client that named no timeout may read a large result at its own pace.
 void Registry::OnTimeout(const EntryRef& entry) {
-  const Duration extra = entry->default_timeout ? entry->statement.WaitedForClient() : Duration();
-  const Duration allowed = std::min(Duration::Milliseconds(entry->timeout_ms) + extra,
-                                    Duration::Milliseconds(kTimeoutMsMax));
-  const Duration left = entry->started + allowed - env_.clock.Monotonic();
-  if (extra == Duration() || left <= Duration()) {
-    return entry->statement.TimeOut(static_cast<uint32_t>(allowed.milliseconds()));
+  Statement& statement = entry->statement;
+  Duration allowed = Duration::Milliseconds(entry->timeout_ms);
+  Duration left;
+  if (statement.limits_stalls()) {
+    left = *statement.control()->deadline - env_.clock.Monotonic();
+  } else if (entry->default_timeout && statement.WaitedForClient() > Duration()) {
+    allowed =
+        std::min(allowed + statement.WaitedForClient(), Duration::Milliseconds(kTimeoutMsMax));
+    left = entry->started + allowed - env_.clock.Monotonic();
   }
+  if (left <= Duration()) return statement.TimeOut(static_cast<uint32_t>(allowed.milliseconds()));
   entry->timer = env_.scheduler.After(std::max(left, kSweepPeriod), "client.timeout",
                                       [this, entry] { OnTimeout(entry); });
 }
@@ -195,6 +211,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
     shown->set_elapsed_ms(static_cast<uint64_t>(elapsed_ms));
     shown->set_memory_bytes(entry->statement.memory_bytes());
     const txn::Contention& contention = entry->statement.control()->contention;
+    if (entry->statement.in_batches()) *shown->mutable_batches() = entry->statement.batches();
     shown->set_conflicts(contention.conflicts);
     if (!contention.blocked_by.empty()) shown->set_waiting_for(contention.resource);
   }

@@ -64,6 +64,7 @@ class Registry {
   };
   using EntryRef = std::shared_ptr<Entry>;
 
+  void ArmTimeout(const EntryRef& entry, const v1::ClientRequest& request);
   // Returns false if the request has to wait for memory.
   bool TryToAdmit(const EntryRef& entry);
   void AdmitWaiting();

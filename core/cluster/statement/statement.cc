@@ -3,18 +3,26 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/cluster/api/batch_report.h"
 #include "core/cluster/api/client_call.h"
 #include "core/env/workers.h"
 
 namespace graphdb::cluster::statement {
+namespace {
+
+constexpr Duration kProgressReportPeriod = Duration::Seconds(1);
+
+}  // namespace
 
 Statement::Statement(env::Env& env, MemoryBudget& budget, Client client)
     : env_(env), client_(std::move(client)), memory_(budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
+  batches_.set_incomplete(client_.retry);
 }
 
 void Statement::Move(std::coroutine_handle<> coroutine) {
@@ -41,11 +49,45 @@ Task<bool> Statement::Pause(Duration duration) {
 }
 
 void Statement::Send(v1::ClientResponse piece) {
+  NoteProgress();
   if (client_.reply != nullptr) client_.reply(std::move(piece));
+}
+
+void Statement::NoteProgress() {
+  obstacle_ = absl::OkStatus();
+  if (!stall_limit_.has_value() || GRAPHDB_MUTANT("rule-J4.progress-extends")) return;
+  control_->deadline = env_.clock.Monotonic() + *stall_limit_;
+}
+
+void Statement::BeginBatchCommit() {
+  partial_effect_ = true;
+  batches_.set_in_doubt(batches_.in_doubt() + 1);
+}
+
+void Statement::NoteBatchCommitted(uint64_t rows) {
+  batches_.set_batches(batches_.batches() + 1);
+  batches_.set_rows(batches_.rows() + rows);
+  if (!client_.wants_progress || !partial_effect_) return;
+  const Instant now = env_.clock.Monotonic();
+  if (progress_sent_at_.has_value() && now < *progress_sent_at_ + kProgressReportPeriod) return;
+  progress_sent_at_ = now;
+  v1::ClientResponse report;
+  *report.mutable_progress() = batches_;
+  Send(std::move(report));
+}
+
+// The layers below know only the transaction that has failed.
+void Statement::ExplainBatches(v1::ErrorInfo* error) const {
+  if (partial_effect_) {
+    error->set_message(absl::StrReplaceAll(
+        error->message(), {{"nothing was written", "this batch was not written"}}));
+  }
+  ReportBatches(batches_, error);
 }
 
 void Statement::Answer(v1::ClientResponse response) {
   if (client_.reply == nullptr) return;
+  if (client_.in_batches && response.error().code() != 0) ExplainBatches(response.mutable_error());
   outcome_ = response.error();
   response.set_last(true);
   client_.backlog = nullptr;
@@ -66,7 +108,8 @@ void Statement::TimeOut(uint32_t timeout_ms) {
       phase_ == Phase::kWaitingForMemory   ? " while it waited for room in query.memory_budget"
       : phase_ == Phase::kWaitingForClient ? " while it waited for the client to read the result"
                                            : "";
-  std::string what = absl::StrCat("timed out after ", timeout_ms, " ms", why);
+  std::string what = absl::StrCat("timed out after ", timeout_ms, " ms",
+                                  limits_stalls() ? " without progress" : "", why);
   const txn::Contention& contention = control_->contention;
   if (!contention.blocked_by.empty()) {
     absl::StrAppend(&what, " while it waited for ", contention.blocked_by, " (",
@@ -77,6 +120,7 @@ void Statement::TimeOut(uint32_t timeout_ms) {
                     contention.conflicts == 1 ? " conflict" : " conflicts",
                     " with other transactions");
   }
+  if (!obstacle_.ok()) absl::StrAppend(&what, " (", obstacle_.message(), ")");
   Stop(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT, what);
 }
 
@@ -99,8 +143,7 @@ void Statement::Stop(absl::StatusCode code, v1::ErrorReason reason, const std::s
   if (!client_.may_write) {
     Answer(ErrorResponse(code, reason, absl::StrCat(subject, what)));
   } else if (partial_effect_) {
-    Answer(ErrorResponse(code, v1::PARTIALLY_APPLIED,
-                         absl::StrCat(subject, what, "; its earlier transactions stay committed")));
+    Answer(ErrorResponse(code, v1::PARTIALLY_APPLIED, absl::StrCat(subject, what)));
   } else if (may_commit() && !GRAPHDB_MUTANT("statement.stop-reports-commit")) {
     Answer(ErrorResponse(code, v1::OUTCOME_UNKNOWN,
                          absl::StrCat(subject, what, " and may still commit")));

@@ -6,7 +6,8 @@
 // Invariants:
 //   1. The client receives exactly one last response. A stop sends it at once.
 //   2. A stop says "no effect" only if no commit has begun, and then none begins.
-//   3. On a worker the coroutine suspends in nothing but ToLoop, and uses only the methods that are
+//   3. Every error of a statement that runs in batches begins with what is committed (rule J2).
+//   4. On a worker the coroutine suspends in nothing but ToLoop, and uses only the methods that are
 //      marked "own thread". All others are called on the loop.
 #pragma once
 
@@ -35,6 +36,8 @@ class Statement {
     bool retry = false;
     bool holds_transaction = false;
     std::string user = {};
+    bool in_batches = false;  // the statement commits transactions of its own
+    bool wants_progress = false;
   };
 
   class Hop {
@@ -91,9 +94,21 @@ class Statement {
   bool may_commit() const { return client_.may_write && (control_->may_commit || changes_schema_); }
   // From now on the statement may have an effect outside its transaction.
   void NoteSchemaChange() { changes_schema_ = true; }
-  // From now on, transactions of CALL { } IN TRANSACTIONS may have committed.
-  void NotePartialEffect() { partial_effect_ = true; }
+
+  bool in_batches() const { return client_.in_batches; }
+  // A batch that writes is in doubt between these two calls.
+  void BeginBatchCommit();
+  void EndBatchCommit() { batches_.set_in_doubt(batches_.in_doubt() - 1); }
+  void NoteBatchCommitted(uint64_t rows);
+  const v1::BatchProgress& batches() const { return batches_; }
+  // Whether a batch that writes has ever begun to commit.
   bool has_partial_effect() const { return partial_effect_; }
+  // From now on, each call of NoteProgress puts the deadline this far into the future.
+  void LimitStalls(Duration limit) { stall_limit_ = limit; }
+  bool limits_stalls() const { return stall_limit_.has_value(); }
+  void NoteProgress();
+  // A timeout names the last obstacle since the last progress.
+  void NoteObstacle(const absl::Status& status) { obstacle_ = status; }
 
   Phase phase() const { return phase_; }
   void SetPhase(Phase phase);
@@ -105,6 +120,7 @@ class Statement {
   const std::optional<v1::ErrorInfo>& outcome() const { return outcome_; }
 
  private:
+  void ExplainBatches(v1::ErrorInfo* error) const;
   void Move(std::coroutine_handle<> coroutine);
   void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
 
@@ -114,6 +130,10 @@ class Statement {
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();
   bool changes_schema_ = false;
   bool partial_effect_ = false;
+  v1::BatchProgress batches_;
+  std::optional<Instant> progress_sent_at_;
+  std::optional<Duration> stall_limit_;
+  absl::Status obstacle_;
   bool discards_rows_ = false;
   absl::AnyInvocable<void()> on_stop_;
   std::optional<v1::ErrorInfo> outcome_;

@@ -238,7 +238,16 @@ class WorkerTransactionCommands final : public cypher::TransactionCommands {
   TransactionCommands& inner_;
 };
 
+Task<bool> NoteRead(Statement& statement) {
+  statement.NoteProgress();
+  co_return false;
+}
+
 }  // namespace
+
+AfterReads CountAsProgress(Statement& statement) {
+  return [&statement](size_t) { return NoteRead(statement); };
+}
 
 std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTransaction& inner,
                                              size_t large_read, Baton* baton,

@@ -20,6 +20,8 @@ namespace graphdb::cluster::statement {
 
 // Called on the loop with the elements that a call has read. If it returns true, the call fails.
 using AfterReads = std::function<Task<bool>(size_t elements)>;
+// For the reads from which a statement takes the rows of its batches.
+AfterReads CountAsProgress(Statement& statement);
 
 // It also charges the transaction's buffers to the statement. After a read that returns at least
 // `large_read` elements, the statement continues on a worker.

@@ -177,6 +177,12 @@ struct Notification {
 
 using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
 
+// One batch of CALL { } IN TRANSACTIONS or of apoc.periodic.
+struct InnerTransaction {
+  InnerBody body;
+  uint64_t rows = 0;  // of the driving read, for reports of progress
+};
+
 // A part of a statement's work that may run at the same time as others.
 class ParallelTask {
  public:
@@ -230,7 +236,7 @@ struct ExecuteOptions {
   std::function<void(Notification)> notify;
   // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.
   // One body runs at a time, but another may run while it waits for a call of its transaction.
-  std::function<Task<std::vector<absl::Status>>(std::vector<InnerBody> bodies)> run_transactions;
+  std::function<Task<std::vector<absl::Status>>(std::vector<InnerTransaction>)> run_transactions;
   // If unset, these two clocks show `unix_ms`. The second is called on any thread.
   std::optional<int64_t> transaction_unix_ms;
   std::function<int64_t()> real_unix_ms;

@@ -56,6 +56,7 @@ struct StatementInfo {
   uint64_t conflicts = 0;
   std::string waiting_for = {};  // empty unless another transaction blocks it
   std::string user = {};         // empty if the database has no users
+  std::string progress = {};     // empty unless it runs in batches
 };
 
 struct Termination {

@@ -177,7 +177,8 @@ class Iteration {
     const DatumList runs = RunsOf(batch.list(), action.by_rows);
     Outcome outcome;
     for (int64_t retries = 0;; ++retries, ++retries_) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(outcome, co_await call_.RunApart(action.text, parameters, runs));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          outcome, co_await call_.RunApart(action.text, parameters, runs, batch.list().size()));
       if (retries >= options_.retries || !BatchMayRunAgain(outcome.error)) break;
     }
     if (!outcome.error.ok()) GRAPHDB_CO_RETURN_IF_ERROR(ReportRows(batch.list()));
@@ -250,7 +251,7 @@ Task<absl::Status> Commit(ProcedureCall& call) {
     DatumList runs(1, Datum::Map(std::move(run)));
     GRAPHDB_CO_ASSIGN_OR_RETURN(
         const Outcome outcome,
-        co_await call.RunApart(call[0].string(), DatumMap(), std::move(runs)));
+        co_await call.RunApart(call[0].string(), DatumMap(), std::move(runs), 0));
     updates = outcome.error.ok() && outcome.sum > 0 ? static_cast<size_t>(outcome.sum) : 0;
     done.Add(updates, outcome);
   } while (updates > 0);

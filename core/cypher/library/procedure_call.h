@@ -87,7 +87,9 @@ class ProcedureCall {
   // Runs a statement in a transaction of its own, and commits that. Within an explicit transaction
   // it becomes a part of that one instead, and its error is the result.
   // The statement runs once for each map in `runs`, whose entries are further parameters.
-  virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs) = 0;
+  // `rows` is as in InnerTransaction.
+  virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs,
+                                         size_t rows) = 0;
 
   void Warn(Notification notification) const {
     if (options().notify) options().notify(std::move(notification));

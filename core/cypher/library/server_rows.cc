@@ -141,7 +141,7 @@ DatumMap TransactionRow(const StatementInfo& statement) {
           {"currentQuery", Text(statement.text)},
           {"status", Text(statement.status)},
           {"currentQueryStatus", Text(statement.waiting_for.empty() ? "running" : "waiting")},
-          {"statusDetails", Text("")},
+          {"statusDetails", Text(statement.progress)},
           {"startTime", started},
           {"currentQueryStartTime", started},
           {"elapsedTime", elapsed},

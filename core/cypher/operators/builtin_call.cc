@@ -250,21 +250,22 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
 }
 
 txn::AsyncOr<ProcedureCall::Outcome> BuiltinCall::RunApart(std::string text, DatumMap parameters,
-                                                           DatumList runs) {
+                                                           DatumList runs, size_t rows) {
   if (!runs.empty()) AddParameters(runs[0], parameters);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PlanRef plan,
                               co_await PlanOf(text, parameters, Author::kCaller));
   Outcome outcome;
-  std::vector<InnerBody> bodies;
-  bodies.emplace_back([&](txn::GraphTransaction& transaction) {
+  const InnerBody body = [&](txn::GraphTransaction& transaction) {
     return Attempt(transaction, *plan, parameters, runs, &outcome);
-  });
+  };
   if (options().run_transactions) {
+    std::vector<InnerTransaction> bodies;
+    bodies.push_back({body, rows});
     const std::vector<absl::Status> statuses =
         co_await options().run_transactions(std::move(bodies));
     outcome.error = statuses[0];
   } else {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await bodies[0](context_.transaction()));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await body(context_.transaction()));
   }
   if (outcome.error.ok()) context_.counters += outcome.counters;
   // This also ends a statement that has been stopped.

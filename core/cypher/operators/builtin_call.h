@@ -41,7 +41,8 @@ class BuiltinCall final : public ProcedureCall {
   txn::AsyncOr<Table> RunGiven(std::string text, DatumMap parameters) override;
   Task<absl::Status> ReadGiven(std::string text, DatumMap parameters, size_t rows_max,
                                TakeRows take) override;
-  txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs) override;
+  txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs,
+                                 size_t rows) override;
 
  private:
   enum class Author : uint8_t { kProcedure, kCaller };

@@ -106,12 +106,13 @@ class InTransactionsOperator : public Operator {
     const bool started = !broken_;
     std::vector<absl::Status> statuses(groups_.size());
     if (started) {
-      std::vector<InnerBody> bodies;
+      std::vector<InnerTransaction> bodies;
       bodies.reserve(groups_.size());
       for (Group& group : groups_) {
-        bodies.emplace_back([this, &group](txn::GraphTransaction& transaction) {
+        const auto body = [this, &group](txn::GraphTransaction& transaction) {
           return Attempt(transaction, group);
-        });
+        };
+        bodies.push_back({body, group.rows.rows()});
       }
       statuses = co_await context_.options().run_transactions(std::move(bodies));
     }

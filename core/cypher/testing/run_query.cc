@@ -41,10 +41,11 @@ size_t WidthOf(const std::string& text) {
   }));
 }
 
-Task<std::vector<absl::Status>> RunInTurn(MemoryGraph& graph, std::vector<InnerBody> bodies) {
+Task<std::vector<absl::Status>> RunInTurn(MemoryGraph& graph,
+                                          std::vector<InnerTransaction> bodies) {
   std::vector<absl::Status> statuses;
-  for (InnerBody& body : bodies) {
-    absl::Status status = co_await RunAndCommit(graph, std::move(body));
+  for (InnerTransaction& inner : bodies) {
+    absl::Status status = co_await RunAndCommit(graph, std::move(inner.body));
     statuses.push_back(std::move(status));
   }
   co_return statuses;
@@ -71,7 +72,7 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
     }
   }
   execute.schema = &schema;
-  execute.run_transactions = [&graph](std::vector<InnerBody> bodies) {
+  execute.run_transactions = [&graph](std::vector<InnerTransaction> bodies) {
     return RunInTurn(graph, std::move(bodies));
   };
   std::list<MemoryTransaction> snapshots;
