@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <bit>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/threshold.h"
 #include "core/cluster/admin/jobs.h"
+#include "core/cluster/admin/scan_turns.h"
 #include "core/cluster/control/file_verification.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/live/follower_reads.h"
@@ -23,8 +27,39 @@ constexpr int kLeaderAsksMax = 20;
 // The client is told that a leader is silent while it still waits.
 constexpr int kLeaderSilencesMax = 3;
 
-// Nodes that were waited for in vain and are not asked again, with the reason.
-using GivenUp = std::map<NodeId, absl::Status>;
+constexpr Threshold kScansPerNode{"scans-per-node", 2};  // admin.scans_per_node_max
+
+// What the scans of one command share.
+struct ScanRun {
+  // Damage matters more than an earlier failure.
+  void Fail(const absl::Status& status) {
+    if (failure.ok() || (absl::IsDataLoss(status) && !absl::IsDataLoss(failure))) failure = status;
+  }
+
+  const control::JobRef job;
+  const ScanScope scope;
+  ScanTurns turns{kScansPerNode()};
+  // Nodes that were waited for in vain and are not asked again, with the reason.
+  std::map<NodeId, absl::Status> given_up = {};
+  absl::Status failure = {};  // it ends all scans
+};
+using ScanRunRef = std::shared_ptr<ScanRun>;
+
+// Runs the tasks at the same time. The results are in their order.
+template <typename T>
+Task<std::vector<T>> AwaitScans(std::vector<Task<T>> tasks) {
+  std::vector<Completion<T>> ends(tasks.size());
+  for (size_t i = 0; i < tasks.size(); ++i) {
+    Spawn(std::move(tasks[i]),
+          [end = ends[i]](T result) mutable { end.Resolve(std::move(result)); });
+  }
+  std::vector<T> results;
+  for (Completion<T>& end : ends) {
+    T result = co_await end;
+    results.push_back(std::move(result));
+  }
+  co_return results;
+}
 
 // Tells the node that its scan is still awaited. Fails if the node or the client has gone.
 Task<absl::Status> CheckScanAlive(control::JobRef job, NodeId node, Timestamp ts) {
@@ -50,11 +85,13 @@ void SendScan(const control::JobRef& job, NodeId node, const v1::ReplicaScanRequ
 
 // The request or its answer may be lost although the node stays alive, so the request is repeated
 // at doubling intervals.
-Task<bool> WatchScan(control::JobRef job, NodeId node, v1::ReplicaScanRequest scan,
+Task<bool> WatchScan(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan,
                      Completion<control::NodeAnswer> answered) {
+  const control::JobRef& job = run->job;
   const Timestamp ts(scan.timestamp());
   for (uint64_t check = 0; !answered.resolved(); ++check) {
-    const absl::Status status = co_await CheckScanAlive(job, node, ts);
+    absl::Status status = absl::CancelledError("another scan has failed");
+    if (run->failure.ok()) status = co_await CheckScanAlive(job, node, ts);
     if (answered.resolved()) break;
     if (!status.ok()) {
       answered.Resolve(status);
@@ -66,12 +103,13 @@ Task<bool> WatchScan(control::JobRef job, NodeId node, v1::ReplicaScanRequest sc
   co_return true;
 }
 
-// kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone.
-Task<control::NodeAnswer> AskForScan(control::JobRef job, NodeId node,
-                                     v1::ReplicaScanRequest scan) {
+// kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone or the
+// run has failed. The caller has a turn at the node.
+Task<control::NodeAnswer> AskForScan(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan) {
+  if (!run->failure.ok()) co_return absl::CancelledError("another scan has failed");
   Completion<control::NodeAnswer> answered;
-  SendScan(job, node, scan, answered);
-  Spawn(WatchScan(job, node, std::move(scan), answered), [](bool) {});
+  SendScan(run->job, node, scan, answered);
+  Spawn(WatchScan(run, node, std::move(scan), answered), [](bool) {});
   co_return co_await answered;
 }
 
@@ -116,21 +154,24 @@ Task<std::optional<v1::ShardStats>> MaintainedCounts(const control::Context& con
 }
 
 // Follows changes of the leader.
-Task<absl::StatusOr<v1::ShardStats>> ScanLeader(control::JobRef job, v1::ReplicaScanRequest scan,
-                                                bool counts_only) {
-  const control::Context& context = job->context;
+Task<absl::StatusOr<v1::ShardStats>> ScanLeader(ScanRunRef run, v1::ReplicaScanRequest scan) {
+  const control::Context& context = run->job->context;
   const ShardId shard(static_cast<uint16_t>(scan.shard()));
-  if (counts_only) {
+  if (run->scope.counts_only && !scan.copied()) {
     const auto counted = co_await MaintainedCounts(context, shard, Timestamp(scan.timestamp()));
     if (counted.has_value()) co_return *counted;
   }
   absl::Status error = absl::UnavailableError("no leader");
-  const Instant end = context.env.clock.Monotonic() + kScansBegunFor;
+  Instant end = context.env.clock.Monotonic() + kScansBegunFor;
   int silences = 0;
   for (int ask = 0; ask < kLeaderAsksMax && context.env.clock.Monotonic() < end; ++ask) {
     const NodeId node = co_await LeaderOf(context, shard);
     if (node != kNoNode) {
-      const control::NodeAnswer answer = co_await AskForScan(job, node, scan);
+      const Instant queued = context.env.clock.Monotonic();
+      (void)co_await run->turns.Take(node);
+      end = end + (context.env.clock.Monotonic() - queued);
+      const control::NodeAnswer answer = co_await AskForScan(run, node, scan);
+      run->turns.GiveBack(node);
       if (answer.ok()) co_return answer->scan();
       error = answer.status();
       if (absl::IsDataLoss(error)) co_return error;
@@ -142,20 +183,20 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(control::JobRef job, v1::Replica
   co_return absl::UnavailableError(absl::StrCat("shard ", shard.value(), ": ", error.message()));
 }
 
-Task<control::NodeAnswer> AskFollower(control::JobRef job, NodeId node, v1::ReplicaScanRequest scan,
-                                      GivenUp* given_up) {
-  const control::Context& context = job->context;
+Task<control::NodeAnswer> AskFollower(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan) {
+  const control::Context& context = run->job->context;
+  std::map<NodeId, absl::Status>* const given_up = &run->given_up;
   const auto known = given_up->find(node);
   if (known != given_up->end()) co_return known->second;
   const Instant asked = context.env.clock.Monotonic();
-  control::NodeAnswer answer = co_await AskForScan(job, node, scan);
+  control::NodeAnswer answer = co_await AskForScan(run, node, scan);
   if (absl::IsDeadlineExceeded(answer.status())) {
     // The router now tries to reach the silent node through another one.
     v1::NodeRequest alive;
     alive.mutable_status();
     const control::NodeAnswer status =
         co_await context.AskNode(node, std::move(alive), control::kAskNodeFor);
-    if (status.ok()) answer = co_await AskForScan(job, node, std::move(scan));
+    if (status.ok()) answer = co_await AskForScan(run, node, std::move(scan));
   }
   const bool in_vain = !answer.ok() && context.env.clock.Monotonic() - asked >= kSilentFor;
   if (absl::IsDeadlineExceeded(answer.status())) {
@@ -163,6 +204,14 @@ Task<control::NodeAnswer> AskFollower(control::JobRef job, NodeId node, v1::Repl
   } else if (in_vain) {
     given_up->emplace(node, absl::UnavailableError("not asked: another shard waited in vain"));
   }
+  co_return answer;
+}
+
+Task<control::NodeAnswer> ScanFollower(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan) {
+  (void)co_await run->turns.Take(node);
+  control::NodeAnswer answer = co_await AskFollower(run, node, std::move(scan));
+  if (absl::IsDataLoss(answer.status())) run->Fail(answer.status());
+  run->turns.GiveBack(node);
   co_return answer;
 }
 
@@ -175,27 +224,57 @@ std::vector<NodeId> HoldersOf(const control::Context& context, uint32_t shard) {
   return holders;
 }
 
-// Compares the other replicas of the shard with its leader's. Fails only if one is damaged.
-Task<absl::Status> ScanFollowers(control::JobRef job, v1::ReplicaScanRequest scan,
-                                 v1::ShardStats leader, GivenUp* given_up, v1::Stats* stats) {
+// Compares the other replicas of the shard with its leader's. They have to apply what it had.
+Task<bool> ScanFollowers(ScanRunRef run, v1::ReplicaScanRequest scan, v1::ShardStats leader,
+                         v1::Stats* stats) {
+  const control::Context& context = run->job->context;
   scan.set_applied(leader.applied_index());
-  const std::vector<NodeId> holders = HoldersOf(job->context, scan.shard());
-  for (const NodeId node : holders) {
-    const std::string name = job->context.NodeName(node);
-    if (name == leader.node()) continue;
-    const control::NodeAnswer answer = co_await AskFollower(job, node, scan, given_up);
-    if (absl::IsDataLoss(answer.status())) co_return answer.status();
-    if (!answer.ok() || !SameContent(answer->scan(), leader)) stats->set_replicas_equal(false);
+  std::vector<std::string> names;
+  std::vector<Task<control::NodeAnswer>> scans;
+  for (const NodeId node : HoldersOf(context, scan.shard())) {
+    if (context.NodeName(node) == leader.node()) continue;
+    names.push_back(context.NodeName(node));
+    scans.push_back(ScanFollower(run, node, scan));
+  }
+  const std::vector<control::NodeAnswer> answers = co_await AwaitScans(std::move(scans));
+  bool equal = true;
+  for (size_t i = 0; i < answers.size(); ++i) {
+    const control::NodeAnswer& answer = answers[i];
+    equal = equal && answer.ok() && SameContent(answer->scan(), leader);
     if (answer.ok()) {
       *stats->add_shards() = answer->scan();
       continue;
     }
     v1::SkippedReplica* skipped = stats->add_skipped();
     skipped->set_shard(leader.shard());
-    skipped->set_node(name);
+    skipped->set_node(names[i]);
     skipped->set_reason(std::string(answer.status().message()));
   }
-  co_return absl::OkStatus();
+  co_return equal;
+}
+
+// The result counts only if the run has not failed.
+Task<v1::Stats> ScanShard(ScanRunRef run, v1::ReplicaScanRequest scan) {
+  v1::Stats stats;
+  absl::StatusOr<v1::ShardStats> leader = co_await ScanLeader(run, scan);
+  if (leader.ok() && run->scope.structure && leader->in_ends().empty()) {
+    leader = absl::FailedPreconditionError(
+        absl::StrCat(leader->node(), " runs an older version that cannot check relationships; ",
+                     "upgrade every node first"));
+  }
+  if (!leader.ok()) {
+    run->Fail(leader.status());
+    co_return stats;
+  }
+  stats.set_nodes(leader->nodes());
+  stats.set_edges(leader->edges());
+  *stats.add_shards() = *leader;
+  stats.mutable_shards(0)->set_leader(true);
+  if (run->scope.all_replicas) {
+    const bool equal = co_await ScanFollowers(run, std::move(scan), *leader, &stats);
+    stats.set_replicas_equal(equal);
+  }
+  co_return stats;
 }
 
 // Once for each node, however many of its replicas had no counts that confirm their scan.
@@ -234,34 +313,29 @@ Task<absl::StatusOr<v1::Stats>> ScanShards(control::JobRef job, ScanScope scope,
   stats.set_replicas_equal(scope.all_replicas);
   stats.set_cache_hits(job->context.host.Adjacency().hits());
   stats.set_cache_misses(job->context.host.Adjacency().misses());
-  GivenUp given_up;
+  const auto run = std::make_shared<ScanRun>(ScanRun{job, scope});
+  v1::ReplicaScanRequest scan;
+  scan.set_timestamp(ts.value());
+  scan.set_structure(scope.structure);
+  scan.set_newest(scope.newest);
+  scan.set_recount(scope.recount);
+  scan.set_copied(copied);
+  std::vector<Task<v1::Stats>> scans;
   for (uint16_t shard = 0; shard < job->context.options.num_shards; ++shard) {
-    v1::ReplicaScanRequest scan;
     scan.set_shard(shard);
-    scan.set_timestamp(ts.value());
-    scan.set_structure(scope.structure);
-    scan.set_newest(scope.newest);
-    scan.set_recount(scope.recount);
-    scan.set_copied(copied);
-    const absl::StatusOr<v1::ShardStats> leader =
-        co_await ScanLeader(job, scan, scope.counts_only && !copied);
-    if (leader.ok()) {
-      stats.set_nodes(stats.nodes() + leader->nodes());
-      stats.set_edges(stats.edges() + leader->edges());
-      stats.add_shards()->CopyFrom(*leader);
-      stats.mutable_shards()->rbegin()->set_leader(true);
-      if (scope.all_replicas) {
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await ScanFollowers(job, scan, *leader, &given_up, &stats));
-      }
-    }
-    // A scan that was cancelled for the client's sake says nothing about its replica.
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-    if (!leader.ok()) co_return leader.status();
-    if (scope.structure && leader->in_ends().empty()) {
-      co_return absl::FailedPreconditionError(
-          absl::StrCat(leader->node(), " runs an older version that cannot check relationships; ",
-                       "upgrade every node first"));
-    }
+    scans.push_back(ScanShard(run, scan));
+  }
+  const std::vector<v1::Stats> shards = co_await AwaitScans(std::move(scans));
+  if (absl::IsDataLoss(run->failure)) co_return run->failure;
+  // A scan that was cancelled for the client's sake says nothing about its replica.
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
+  GRAPHDB_CO_RETURN_IF_ERROR(run->failure);
+  for (const v1::Stats& shard : shards) {
+    stats.set_nodes(stats.nodes() + shard.nodes());
+    stats.set_edges(stats.edges() + shard.edges());
+    stats.set_replicas_equal(stats.replicas_equal() && shard.replicas_equal());
+    stats.mutable_shards()->MergeFrom(shard.shards());
+    stats.mutable_skipped()->MergeFrom(shard.skipped());
   }
   // An import compares the newest versions with the digest in its file.
   if (!scope.newest) {

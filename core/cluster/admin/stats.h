@@ -1,4 +1,5 @@
 // Counts and digests of the graph, from a scan of each shard's leader or of all its replicas.
+// The scans run at the same time, a few on each node.
 //
 // Deterministic thread only.
 #pragma once
