@@ -121,6 +121,7 @@ control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::
   FileStream file(job);
   GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
   control::SnapshotSource source(context, std::move(map), header.at);
+  source.YieldToClients();
   const control::SnapshotSource::Visit add = [&file](const ElementVersion& e) {
     return file.Add(e);
   };

@@ -44,7 +44,7 @@ bool Driver::IsReady(const Activity& activity) const {
 void Driver::Tick() {
   const v1::MetaStateView& meta = context_.host.Meta();
   const v1::BackupState& state = meta.backup();
-  if (!state.running() && !state.has_hold()) return;
+  if (!state.running() && !state.has_hold()) return StartFullIfDue();
   NoticeMigration();
   const Instant now = context_.env.clock.Monotonic();
   const bool waits = state.running() && state.waiting() && !state.has_hold();
@@ -62,15 +62,18 @@ void Driver::Tick() {
     flush_due_ = (on_time ? *flush_due_ : now) + interval;
     Start(&log_, ShipLog(context_, progress_), kLogPauseMax);
   }
-  if (IsFullSnapshotDue(context_.host.Meta()) && IsReady(full_)) {
-    Start(&full_, ShipFullSnapshot(context_, &progress_), kLongPauseMax);
-  }
+  StartFullIfDue();
   // After a loss, pruning may no longer be due, and then it has no problem either.
   const bool ends_problem = !context_.host.Meta().backup().prune_problem().empty();
   if ((IsPruningDue(context_.host.Meta()) || ends_problem) && IsReady(pruning_)) {
     Start(&pruning_, Prune(context_, &progress_), kLongPauseMax);
   }
   CheckIfDue();
+}
+
+void Driver::StartFullIfDue() {
+  if (!IsFullSnapshotDue(context_.host.Meta()) || !IsReady(full_)) return;
+  Start(&full_, ShipFullSnapshot(context_, &progress_), kLongPauseMax);
 }
 
 // When the roles of a live migration change, the backup does not wait for its next flush.

@@ -34,6 +34,7 @@ class Driver {
   void Start(Activity* activity, Task<absl::Status> work, Duration pause_max);
   Task<absl::Status> RunAndReport(Activity* activity, Task<absl::Status> work, Duration pause_max);
 
+  void StartFullIfDue();
   void NoticeMigration();
   void CheckIfDue();
 

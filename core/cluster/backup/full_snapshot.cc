@@ -1,17 +1,13 @@
-// Stores a full snapshot in the target. Its data is a snapshot file (docs/formats/snapshot.md).
-#include <memory>
+// Begins, continues and abandons full snapshots, and records the finished ones.
 #include <string>
 #include <utility>
 
-#include "absl/strings/str_format.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/backup/full_run.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/control/past.h"
-#include "core/cluster/control/schema_definitions.h"
-#include "core/cluster/control/snapshot_source.h"
-#include "core/cluster/control/standing_hold.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -20,41 +16,6 @@ namespace {
 constexpr int kFullsRememberedMax = 128;
 
 using control::Context;
-
-Task<absl::Status> WriteFile(const Context& context, const v1::MetaStateView& before, Timestamp at,
-                             PieceWriter* writer, Progress* progress) {
-  const v1::StandingHold& hold = before.backup().hold();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
-  if (meta.copy().phase() != v1::COPY_IDLE)
-    co_return absl::UnavailableError("an import is running");
-  GRAPHDB_CO_ASSIGN_OR_RETURN(shard::ShardMap map, shard::ShardMap::FromProto(meta.map()));
-  SnapshotHeader header;
-  header.cluster_id = context.identity.cluster_id;
-  header.at = at;
-  header.num_shards = context.options.num_shards;
-  header.id_bound = meta.id_bound();
-  header.snapshot_id = absl::StrFormat("%s%016x", hold.id().substr(0, 16), at.value());
-  header.indexes = schema::InForceThroughout(before.schema(), meta.schema());
-  header.history = control::HistoryOf(meta);
-  header.users = control::UsersOf(meta);
-  const std::unique_ptr<SnapshotFileWriter> file = context.options.make_snapshot_writer();
-  GRAPHDB_CO_RETURN_IF_ERROR(file->Begin(header, writer->data()));
-  control::SnapshotSource source(context, std::move(map), at);
-  const control::SnapshotSource::Visit add = [&](const ElementVersion& element) {
-    return file->Add(element, writer->data());
-  };
-  while (!source.done()) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await source.Next(add));
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await writer->Flush());
-    progress->full_bytes = writer->stored_bytes();
-    if (!IsInCharge(context, hold)) co_return absl::CancelledError("");
-  }
-  GRAPHDB_CO_RETURN_IF_ERROR(file->Finish(writer->data()));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView after, co_await context.MetaState());
-  GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(hold, after));
-  const v1::BackupPiece manifest;
-  co_return co_await writer->Finish(manifest);
-}
 
 void Remember(const v1::FullBackup& full, v1::BackupState* state) {
   auto& fulls = *state->mutable_fulls();
@@ -67,10 +28,97 @@ void Remember(const v1::FullBackup& full, v1::BackupState* state) {
   UpdateNewest(state);
 }
 
+uint64_t RunningAt(const v1::BackupState& state) {
+  return state.running_full().full().moment().timestamp();
+}
+
+bool IsWorthContinuing(const v1::BackupState& state) {
+  const v1::RunningFull& run = state.running_full();
+  const uint64_t last = state.fulls().empty() ? 0 : state.fulls().rbegin()->moment().timestamp();
+  return state.running() && state.hold().id() == run.backup_hold() && !run.abandoned() &&
+         RunningAt(state) > last && RunningAt(state) >= state.usable_from();
+}
+
+// After other errors, the same snapshot would fail again, or its parts take room that the log
+// needs.
+bool IsInterruption(const absl::Status& status) {
+  return absl::IsUnavailable(status) || absl::IsCancelled(status) ||
+         absl::IsDeadlineExceeded(status);
+}
+
+// What cannot be removed is left to pruning. One more part than recorded may have been stored.
+Task<absl::Status> RemoveParts(const Context& context, std::string url, v1::RunningFull run) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, url));
+  const Piece piece = PieceOfRun(run);
+  for (uint32_t part = 1; part <= run.full().parts() + 1; ++part) {
+    auto removed = store->Remove(piece.ObjectName(part));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await removed);
+  }
+  co_return absl::OkStatus();
+}
+
+// The mark comes first, so that no node writes the manifest of parts that are being removed (B2).
+Task<absl::Status> Abandon(const Context& context, uint64_t at) {
+  const Edit mark = [at](const v1::MetaStateView&, v1::BackupState* state) {
+    if (RunningAt(*state) == at) state->mutable_running_full()->set_abandoned(true);
+    return absl::OkStatus();
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, mark));
+  if (RunningAt(meta.backup()) != at) co_return absl::OkStatus();
+  GRAPHDB_COVER("backup.full_abandoned");
+  const v1::RunningFull run = meta.backup().running_full();
+  if (!run.versions_hold().empty()) {
+    control::Hold::Adopt(context, run.versions_hold())->ReleaseInBackground();
+  }
+  // A recovery may have lost the record that it was finishing.
+  if (!run.finishing() && run.full().history() == control::HistoryOf(meta).id) {
+    (void)co_await RemoveParts(context, meta.backup().settings().url(), run);
+  }
+  const Edit forget = [at](const v1::MetaStateView&, v1::BackupState* state) {
+    if (RunningAt(*state) == at) state->clear_running_full();
+    return absl::OkStatus();
+  };
+  co_return (co_await Update(context, meta, forget)).status();
+}
+
+Task<absl::StatusOr<v1::RunningFull>> PlanRun(const Context& context, v1::BackupState state,
+                                              StoreRef store) {
+  if (state.has_running_full()) co_return state.running_full();
+  // The marker then has the newest key, so that older keys can be retired in time.
+  if (store->encrypts()) GRAPHDB_CO_RETURN_IF_ERROR(co_await WriteMarker(store, state.token()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await context.router.GetTimestamp());
+  uint64_t clock_ms = 0;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto marks, co_await ReadMarks(context, at, at, &clock_ms));
+  v1::RunningFull run;
+  run.set_backup_hold(state.hold().id());
+  run.set_part_bytes(context.options.history.backup_part_bytes);
+  run.set_encoder(EncoderVersion());
+  v1::FullBackup& full = *run.mutable_full();
+  full.set_history(state.hold().history());
+  full.mutable_moment()->set_timestamp(at.value());
+  full.mutable_moment()->set_unix_ms(marks.back().unix_ms);
+  full.set_clock_ms(clock_ms);
+  full.set_chain(state.hold().begin());
+  co_return run;
+}
+
+Task<absl::Status> RecordFinished(const Context& context, v1::MetaStateView meta,
+                                  v1::RunningFull run) {
+  GRAPHDB_COVER("backup.full_stored");
+  const Edit record = [&](const v1::MetaStateView&, v1::BackupState* next) {
+    if (next->hold().id() == run.backup_hold()) Remember(run.full(), next);
+    if (RunningAt(*next) == run.full().moment().timestamp()) next->clear_running_full();
+    return absl::OkStatus();
+  };
+  co_return (co_await Update(context, std::move(meta), record)).status();
+}
+
 }  // namespace
 
 bool IsFullSnapshotDue(const v1::MetaStateView& meta) {
   const v1::BackupState& state = meta.backup();
+  if (state.has_running_full()) return true;
   if (!state.running() || !state.has_hold()) return false;
   if (!HasBase(state)) return true;
   const v1::FullBackup& last = *state.fulls().rbegin();
@@ -82,38 +130,31 @@ Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) 
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   if (!IsFullSnapshotDue(meta)) co_return absl::OkStatus();
   const v1::BackupState& state = meta.backup();
-  const v1::StandingHold& hold = state.hold();
+  if (state.has_running_full() && !IsWorthContinuing(state)) {
+    co_return co_await Abandon(context, RunningAt(state));
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, state.settings().url()));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
-  // The marker then has the newest key, so that older keys can be retired in time.
-  if (store->encrypts()) GRAPHDB_CO_RETURN_IF_ERROR(co_await WriteMarker(store, state.token()));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await context.router.GetTimestamp());
-  uint64_t clock_ms = 0;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto marks, co_await ReadMarks(context, at, at, &clock_ms));
-  const Piece piece{hold.history(),      Timestamp(hold.begin()), true, Timestamp(), at,
-                    marks.back().unix_ms};
-  const std::shared_ptr<control::Hold> versions = control::Hold::ForReader(context);
-  versions->TakeIfSlow(at);
-  PieceWriter writer(*store, context.env.workers, piece, WriterOptions(context, hold));
-  const absl::Status written = co_await WriteFile(context, meta, at, &writer, progress);
-  versions->ReleaseInBackground();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::RunningFull planned, co_await PlanRun(context, state, store));
+  FullRun run(context, meta, planned, store, progress);
+  absl::Status status = co_await run.Write();
   progress->full_bytes = 0;
-  if (!written.ok()) {
-    (void)co_await writer.Discard();
-    co_return written;
+  if (status.ok()) {
+    planned.mutable_full()->set_parts(run.writer().parts());
+    status = co_await RecordFinished(context, meta, planned);
   }
-  GRAPHDB_COVER("backup.full_stored");
-  v1::FullBackup full;
-  full.set_history(hold.history());
-  *full.mutable_moment() = piece.End();
-  full.set_clock_ms(clock_ms);
-  full.set_chain(hold.begin());
-  full.set_parts(writer.parts());
-  const Edit record = [&](const v1::MetaStateView&, v1::BackupState* next) {
-    if (next->hold().id() == hold.id()) Remember(full, next);
-    return absl::OkStatus();
-  };
-  co_return (co_await Update(context, meta, record)).status();
+  if (!status.ok() && run.may_be_recorded() && IsInterruption(status)) {
+    run.LeaveVersions();
+    co_return status;
+  }
+  run.ReleaseVersions();
+  if (status.ok()) co_return status;
+  if (run.may_be_recorded()) {
+    (void)co_await Abandon(context, planned.full().moment().timestamp());
+  } else {
+    (void)co_await run.writer().Discard();
+  }
+  co_return status;
 }
 
 }  // namespace graphdb::cluster::backup

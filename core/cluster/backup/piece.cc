@@ -73,6 +73,8 @@ std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::strin
   return Timestamp(through);
 }
 
+uint32_t EncoderVersion() { return ZSTD_versionNumber(); }
+
 std::string EncodeObject(absl::string_view content) {
   const std::unique_ptr<ZSTD_CCtx, size_t (*)(ZSTD_CCtx*)> context(ZSTD_createCCtx(),
                                                                    ZSTD_freeCCtx);

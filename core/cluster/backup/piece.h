@@ -53,6 +53,8 @@ std::string MovedNoteName(const std::string& history, Timestamp through);
 // Returns `through`. Unset if the object is not such a note.
 std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::string& history);
 
+// EncodeObject gives the same bytes wherever this is the same.
+uint32_t EncoderVersion();
 std::string EncodeObject(absl::string_view content);
 // kDataLoss if it is damaged, and kFailedPrecondition if a later release has written it.
 absl::StatusOr<std::string> DecodeObject(absl::string_view object);

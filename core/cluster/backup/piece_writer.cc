@@ -12,6 +12,11 @@ PieceWriter::PieceWriter(env::ObjectStore& store, env::Workers* workers, Piece p
                          Options options)
     : store_(store), workers_(workers), piece_(std::move(piece)), options_(std::move(options)) {}
 
+void PieceWriter::Continue(std::vector<std::string> hashes, uint64_t stored_bytes) {
+  hashes_ = std::move(hashes);
+  stored_bytes_ = stored_bytes;
+}
+
 Task<absl::Status> PieceWriter::Store(uint32_t part, std::string content) {
   const auto encode = [&content, part] {
     content = EncodeObject(content);

@@ -35,7 +35,10 @@ class PieceWriter {
   std::string* data() { return &data_; }
   uint32_t parts() const { return static_cast<uint32_t>(hashes_.size()); }
   uint64_t stored_bytes() const { return stored_bytes_; }
+  const std::vector<std::string>& hashes() const { return hashes_; }
 
+  // Takes over the parts that are already stored. Call it first.
+  void Continue(std::vector<std::string> hashes, uint64_t stored_bytes);
   // Stores data() as a part if it is large enough for one.
   Task<absl::Status> Flush();
   Task<absl::Status> Finish(v1::BackupPiece manifest);

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "core/cluster/backup/piece_writer.h"
 #include "core/cluster/backup/state.h"
@@ -16,6 +18,9 @@ namespace graphdb::cluster::backup {
 // What the activities on one node tell each other.
 struct Progress {
   uint64_t full_bytes = 0;  // stored of the running full snapshot
+  // The checksums of the first parts of the full snapshot with that timestamp.
+  uint64_t hashed_full = 0;
+  std::vector<std::string> full_hashes;
   // The full snapshot that pruning has read last, and when.
   uint64_t verified_full = 0;
   Instant verified_at;
@@ -24,6 +29,7 @@ struct Progress {
 // Takes or drops the hold as needed, and stores the changes since the last piece (rule B2).
 Task<absl::Status> ShipLog(const control::Context& context, const Progress& progress);
 
+// Also true while one is unfinished, which is then continued or abandoned.
 bool IsFullSnapshotDue(const v1::MetaStateView& meta);
 Task<absl::Status> ShipFullSnapshot(const control::Context& context, Progress* progress);
 

@@ -1,0 +1,237 @@
+#include "core/cluster/backup/full_run.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "core/base/cover.h"
+#include "core/base/mutant.h"
+#include "core/base/sha256.h"
+#include "core/base/status_macros.h"
+#include "core/base/threshold.h"
+#include "core/cluster/control/past.h"
+#include "core/cluster/control/schema_definitions.h"
+#include "core/cluster/control/standing_hold.h"
+#include "core/env/workers.h"
+#include "core/shard/cluster_version.h"
+
+namespace graphdb::cluster::backup {
+namespace {
+
+// Part n has at most n times as many elements, so that the first checkpoint comes early.
+constexpr Threshold kFirstPartElements{"backup-part-elements", 10'000};
+
+std::string DigestOfParts(const std::vector<std::string>& hashes) {
+  return Sha256Of(absl::StrJoin(hashes, "")).ToHex();
+}
+
+PieceWriter::Options OptionsOfRun(const control::Context& context, const v1::StandingHold& hold) {
+  PieceWriter::Options options = WriterOptions(context, hold);
+  options.part_bytes = 0;  // the run decides
+  return options;
+}
+
+absl::Status EndedElsewhere() {
+  return absl::AbortedError("another node has finished or abandoned the full snapshot");
+}
+
+bool IsSameRun(const v1::BackupState& state, const v1::RunningFull& run) {
+  return state.has_running_full() &&
+         state.running_full().full().moment().timestamp() == run.full().moment().timestamp();
+}
+
+}  // namespace
+
+Piece PieceOfRun(const v1::RunningFull& run) {
+  const v1::FullBackup& full = run.full();
+  return {full.history(),
+          Timestamp(full.chain()),
+          true,
+          Timestamp(),
+          Timestamp(full.moment().timestamp()),
+          full.moment().unix_ms()};
+}
+
+FullRun::FullRun(const control::Context& context, v1::MetaStateView meta, v1::RunningFull run,
+                 StoreRef store, Progress* progress)
+    : context_(context),
+      meta_(std::move(meta)),
+      backup_hold_(meta_.backup().hold()),
+      run_(std::move(run)),
+      store_(std::move(store)),
+      progress_(*progress),
+      writer_(*store_, context.env.workers, PieceOfRun(run_), OptionsOfRun(context, backup_hold_)),
+      file_(context.options.make_snapshot_writer()),
+      may_be_recorded_(run_.full().parts() > 0) {}
+
+Task<absl::Status> FullRun::Write() {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await Open());
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyElements());
+  co_return co_await Finish();
+}
+
+void FullRun::ReleaseVersions() {
+  if (shared_hold_ != nullptr) shared_hold_->ReleaseInBackground();
+  LeaveVersions();
+}
+
+void FullRun::LeaveVersions() {
+  if (own_hold_ != nullptr) std::exchange(own_hold_, nullptr)->ReleaseInBackground();
+  if (shared_hold_ != nullptr) std::exchange(shared_hold_, nullptr)->StopRenewing();
+}
+
+Task<absl::Status> FullRun::Open() {
+  const Timestamp at(run_.full().moment().timestamp());
+  if (run_.versions_hold().empty()) {
+    own_hold_ = control::Hold::ForReader(context_);
+    own_hold_->TakeIfSlow(at);
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
+  if (meta.copy().phase() != v1::COPY_IDLE) co_return absl::AbortedError("an import is running");
+  GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(shard::ShardMap map, shard::ShardMap::FromProto(meta.map()));
+  SnapshotHeader header;
+  header.cluster_id = context_.identity.cluster_id;
+  header.at = at;
+  header.num_shards = context_.options.num_shards;
+  header.id_bound = meta.id_bound();
+  header.snapshot_id = absl::StrFormat("%s%016x", backup_hold_.id().substr(0, 16), at.value());
+  header.indexes = schema::InForceThroughout(meta_.schema(), meta.schema());
+  header.history = control::HistoryOf(meta);
+  header.users = control::UsersOf(meta);
+  GRAPHDB_CO_RETURN_IF_ERROR(file_->Begin(header, writer_.data()));
+  source_.emplace(context_, std::move(map), at, run_.cursor());
+  if (run_.full().parts() > 0) co_return co_await Resume();
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FullRun::Resume() {
+  writer_.data()->clear();  // the first part has the true header
+  if (run_.encoder() != EncoderVersion() || !file_->Restore(run_.file_state())) {
+    co_return absl::AbortedError("another version of the program began the full snapshot");
+  }
+  if (!run_.versions_hold().empty()) {
+    shared_hold_ = control::Hold::Adopt(context_, run_.versions_hold());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await shared_hold_->Renew());
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadBackParts());
+  if (!GRAPHDB_MUTANT("rule-B10.keeps-parts")) {
+    writer_.Continue(progress_.full_hashes, run_.stored_bytes());
+  }
+  progress_.full_bytes = run_.stored_bytes();
+  GRAPHDB_COVER("backup.full_resumed");
+  context_.env.log.Log(
+      env::LogLevel::kInfo, "backup",
+      absl::StrCat("the full snapshot continues after part ", run_.full().parts()));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FullRun::ReadBackParts() {
+  const Piece piece = PieceOfRun(run_);
+  std::vector<std::string>& hashes = progress_.full_hashes;
+  if (std::exchange(progress_.hashed_full, piece.to.value()) != piece.to.value()) hashes.clear();
+  while (hashes.size() < run_.full().parts()) {
+    const std::string name = piece.ObjectName(static_cast<uint32_t>(hashes.size() + 1));
+    auto fetch = store_->Get(name);
+    const absl::StatusOr<std::string> object = co_await fetch;
+    GRAPHDB_CO_RETURN_IF_ERROR(AboutObject(name, object.status()));
+    auto hashed = OnWorker(context_.env.workers, env::Workers::Lane::kBackground, "backup.decode",
+                           [&object] { return Sha256Of(*object); });
+    const Sha256Digest hash = co_await hashed;
+    hashes.emplace_back(hash.bytes.begin(), hash.bytes.end());
+    if (!IsInCharge(context_, backup_hold_)) co_return absl::CancelledError("");
+  }
+  hashes.resize(run_.full().parts());
+  if (DigestOfParts(hashes) == run_.parts_digest()) co_return absl::OkStatus();
+  co_return absl::DataLossError("a part of the unfinished full snapshot has changed in the target");
+}
+
+bool FullRun::IsPartFull() {
+  return writer_.data()->size() >= run_.part_bytes() ||
+         elements_in_part_ >= kFirstPartElements() * (writer_.parts() + 1);
+}
+
+Task<absl::Status> FullRun::CopyElements() {
+  const control::SnapshotSource::Visit add = [this](const ElementVersion& element) {
+    ++elements_in_part_;
+    return file_->Add(element, writer_.data());
+  };
+  const auto is_full = [this] { return elements_in_part_ > 0 && IsPartFull(); };
+  source_->PauseWhen(is_full);
+  source_->YieldToClients();
+  while (!source_->done()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await source_->Next(add));
+    if (is_full()) GRAPHDB_CO_RETURN_IF_ERROR(co_await EndPart());
+    if (!IsInCharge(context_, backup_hold_)) co_return absl::CancelledError("");
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FullRun::EndPart() {
+  elements_in_part_ = 0;
+  run_.set_file_state(file_->Save(writer_.data()));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await writer_.Flush());
+  progress_.full_bytes = writer_.stored_bytes();
+  progress_.hashed_full = run_.full().moment().timestamp();
+  progress_.full_hashes = writer_.hashes();
+  if (context_.router.ClusterVersion() < shard::kResumedBackupClusterVersion ||
+      GRAPHDB_MUTANT("rule-B10.records-checkpoint")) {
+    co_return absl::OkStatus();
+  }
+  // Without a hold, the snapshot can be continued only while the shards have its versions anyway.
+  if (shared_hold_ == nullptr) {
+    const std::shared_ptr<control::Hold> hold = control::Hold::ForReader(context_);
+    const absl::Status taken = co_await hold->Take(Timestamp(run_.full().moment().timestamp()));
+    if (taken.ok()) {
+      shared_hold_ = hold;
+      run_.set_versions_hold(hold->id());
+    }
+    (taken.ok() ? own_hold_ : hold)->ReleaseInBackground();
+    if (taken.ok()) own_hold_ = nullptr;
+  }
+  co_return co_await RecordCheckpoint();
+}
+
+Task<absl::Status> FullRun::RecordCheckpoint() {
+  run_.mutable_full()->set_parts(writer_.parts());
+  run_.set_stored_bytes(writer_.stored_bytes());
+  run_.set_parts_digest(DigestOfParts(writer_.hashes()));
+  *run_.mutable_cursor() = source_->Cursor();
+  const uint64_t at = run_.full().moment().timestamp();
+  const Edit record = [&](const v1::MetaStateView&, v1::BackupState* state) {
+    const bool known = IsSameRun(*state, run_);
+    // A snapshot that has left the state never enters it again, because its parts may be gone.
+    const bool enters = !state->has_running_full() && state->last_full_begun() < at;
+    if (known ? state->running_full().abandoned() : !enters) return EndedElsewhere();
+    if (known && state->running_full().full().parts() >= writer_.parts()) return absl::OkStatus();
+    run_.set_finishing(state->running_full().finishing());
+    *state->mutable_running_full() = run_;
+    state->set_last_full_begun(at);
+    return absl::OkStatus();
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());
+  may_be_recorded_ = true;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await Update(context_, meta_, record));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FullRun::Finish() {
+  GRAPHDB_CO_RETURN_IF_ERROR(file_->Finish(writer_.data()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());
+  GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta_));
+  const Edit mark = [this](const v1::MetaStateView&, v1::BackupState* state) {
+    if (!IsSameRun(*state, run_) || state->running_full().abandoned()) return EndedElsewhere();
+    state->mutable_running_full()->set_finishing(true);
+    return absl::OkStatus();
+  };
+  if (may_be_recorded_) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await Update(context_, meta_, mark));
+  }
+  const v1::BackupPiece manifest;
+  co_return co_await writer_.Finish(manifest);
+}
+
+}  // namespace graphdb::cluster::backup
