@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "absl/strings/escaping.h"
+#include "core/base/coding.h"
 
 // Older versions of clang cannot ask for the SHA instructions at run time.
 #if defined(__x86_64__) && (!defined(__clang__) || __clang_major__ >= 19)
@@ -146,6 +147,24 @@ void Sha256::Block(const uint8_t* block) {
   }
   const uint32_t result[] = {a, b, c, d, e, f, g, h};
   for (size_t i = 0; i < state_.size(); ++i) state_[i] += result[i];
+}
+
+void Sha256::Save(std::string* out) const {
+  for (const uint32_t word : state_) PutFixed32(out, word);
+  PutFixed64(out, total_bytes_);
+  PutBytes(out, {reinterpret_cast<const char*>(partial_.data()), partial_bytes_});
+}
+
+bool Sha256::Restore(ByteReader* in) {
+  for (uint32_t& word : state_) {
+    if (!in->Fixed32(&word)) return false;
+  }
+  absl::string_view partial;
+  if (!in->Fixed64(&total_bytes_) || !in->Bytes(&partial)) return false;
+  if (partial.size() != total_bytes_ % kBlockBytes) return false;
+  std::copy(partial.begin(), partial.end(), partial_.begin());
+  partial_bytes_ = partial.size();
+  return true;
 }
 
 void Sha256::Update(absl::string_view bytes) {

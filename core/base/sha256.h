@@ -17,6 +17,8 @@
 
 namespace graphdb {
 
+class ByteReader;
+
 struct Sha256Digest {
   std::array<uint8_t, 32> bytes{};
 
@@ -30,6 +32,9 @@ class Sha256 {
   void Update(absl::string_view bytes);
   // Ends this hash: call it once, on a copy if more is to come.
   Sha256Digest Finish();
+  // Appends the state, from which another process can continue. Restore is false for bad bytes.
+  void Save(std::string* out) const;
+  bool Restore(ByteReader* in);
 
  private:
   static constexpr size_t kBlockBytes = 64;

@@ -143,7 +143,9 @@ std::string FailureMessage(const v1::ErrorInfo& error) {
   if (error.error_detail() != "ProcedureCallFailed" || !absl::StrContains(head, kBeforeText)) {
     return error.message();
   }
-  const bool partial = error.reason() == v1::PARTIALLY_APPLIED && head.size() < message.size();
+  // A node of an earlier release says so after the excerpt.
+  const bool partial = error.reason() == v1::PARTIALLY_APPLIED && !error.has_batches() &&
+                       head.size() < message.size();
   return absl::StrCat(partial ? "Earlier transactions of the statement may have committed.\n" : "",
                       head);
 }

@@ -21,8 +21,11 @@ constexpr char kAtKey[] = "graphdb.at";
 // Bookmarks need no wait: every transaction sees all that were committed before it began.
 std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientRequest* request) {
   const int64_t timeout = Entry(extra, "tx_timeout").int_value();
+  // The node knows whether a statement runs in batches, and may therefore take longer.
+  const int64_t most = request->has_query() ? int64_t{UINT32_MAX} : kTimeoutMsMax;
   request->set_timeout_ms(
-      static_cast<uint32_t>(timeout > 0 ? std::min(timeout, kTimeoutMsMax) : kTimeoutMsMax));
+      static_cast<uint32_t>(timeout > 0 ? std::min(timeout, most) : kTimeoutMsMax));
+  if (request->has_query()) request->mutable_query()->set_timeout_per_batch(timeout <= 0);
   request->set_session(options_.id);
   filter_ = filter_of_hello_.With(extra);
   request->set_sequence(++sequence_);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/snapshot_writer.h"
 #include "core/storage/restore_marker.h"
@@ -47,6 +48,20 @@ class FileWriter : public cluster::SnapshotFileWriter {
     writer_->Finish();
     out->append(writer_->TakeOutput());
     return absl::OkStatus();
+  }
+
+  std::string Save(std::string* out) override {
+    std::string state;
+    PutBytes(&state, created_by_);
+    writer_->Save(&state);
+    out->append(writer_->TakeOutput());
+    return state;
+  }
+
+  bool Restore(absl::string_view state) override {
+    ByteReader in(state);
+    absl::string_view program;
+    return in.Bytes(&program) && program == created_by_ && writer_->Restore(&in) && in.empty();
   }
 
  private:

@@ -53,6 +53,10 @@ inline bool RaisesAllocator(uint64_t id) {
 // decoded elements. A tombstone adds to `exact` and `content` and is counted separately.
 class RecordTally {
  public:
+  RecordTally() = default;
+  // Continues from records that had no tombstone.
+  explicit RecordTally(const storage::GraphDigest& digest) : digest_(digest) {}
+
   // Requires a valid record.
   void Add(const SnapshotRecord& record);
 

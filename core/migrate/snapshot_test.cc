@@ -1,6 +1,7 @@
 #include <fstream>
 #include <iterator>
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -240,6 +241,35 @@ RC_GTEST_PROP(SnapshotProperty, ValuesSurviveTheirText, (uint64_t seed)) {
   RC_ASSERT(again.ok());
   RC_ASSERT(std::get<NodeLine>(*again).node == line.node);
   RC_ASSERT(std::get<NodeLine>(*again).ts == line.ts);
+}
+
+TEST(SnapshotWriterTest, ANewWriterContinuesFromTheStateAfterAnyElement) {
+  std::optional<SnapshotWriter> writer(std::in_place, Header());
+  std::string file;
+  const auto hand_over = [&](const absl::Status& added) {
+    ASSERT_TRUE(added.ok()) << added;
+    std::string state;
+    writer->Save(&state);
+    file += writer->TakeOutput();
+    ByteReader cut(absl::string_view(state).substr(0, state.size() - 1));
+    EXPECT_FALSE(SnapshotWriter(Header()).Restore(&cut));
+    ByteReader whole(state);
+    ASSERT_TRUE(writer.emplace(Header()).Restore(&whole));
+  };
+  graph::Node empty;
+  empty.id = ElementId(2);
+  hand_over(writer->Add(Berne(), Timestamp(7)));
+  hand_over(writer->Add(empty, Timestamp(8)));
+  const graph::Relationship near{RelationshipId((uint64_t{1} << 62) + 1),
+                                 "NEAR",
+                                 ElementId(1),
+                                 ElementId(2),
+                                 {{"km", Value::Float(2.5)}}};
+  hand_over(writer->Add(near, Timestamp(9)));
+  writer->Finish();
+  const absl::StatusOr<SnapshotSummary> read = ReadAll(file + writer->TakeOutput());
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->digest.exact, ReadAll(SmallFile())->digest.exact);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "core/migrate/snapshot_writer.h"
 
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -24,6 +25,19 @@ absl::Status Named(absl::string_view key, const absl::Status& status) {
 SnapshotHeader WithVersion(SnapshotHeader header) {
   if (!header.indexes.empty()) header.version = header.min_reader = kIndexSnapshotVersion;
   return header;
+}
+
+// The numbers of a writer's state, in their stored order.
+std::vector<uint64_t*> NumbersOf(std::vector<uint64_t*> own,
+                                 const std::vector<storage::GraphDigest*>& digests) {
+  for (storage::GraphDigest* const digest : digests) {
+    own.insert(own.end(), {&digest->nodes, &digest->edges});
+    for (Hash128* const sum : {&digest->exact, &digest->content, &digest->out_ends,
+                               &digest->in_ends, &digest->record_ends}) {
+      own.insert(own.end(), {&sum->high, &sum->low});
+    }
+  }
+  return own;
 }
 
 }  // namespace
@@ -152,6 +166,44 @@ void SnapshotWriter::Finish() {
   std::string line;
   AppendLine(&line, footer);
   Emit(line);
+}
+
+void SnapshotWriter::Save(std::string* state) {
+  GRAPHDB_CHECK(!finished_ && !header_.delta);
+  CloseBlock();
+  storage::GraphDigest total = digest();
+  SectionEntry nodes = sections_.empty() ? SectionEntry() : sections_[0];
+  for (const uint64_t* const number : NumbersOf(
+           {&offset_, &section_offset_, &section_records_, &blocks_, &nodes.offset, &nodes.records},
+           {&total, &before_section_})) {
+    PutVarint64(state, *number);
+  }
+  PutBytes(state, nodes.sha256);  // empty until the nodes have ended
+  PutBytes(state, last_key_);
+  file_hash_.Save(state);
+  section_hash_.Save(state);
+}
+
+bool SnapshotWriter::Restore(ByteReader* state) {
+  storage::GraphDigest total;
+  SectionEntry nodes;
+  for (uint64_t* const number : NumbersOf(
+           {&offset_, &section_offset_, &section_records_, &blocks_, &nodes.offset, &nodes.records},
+           {&total, &before_section_})) {
+    if (!state->Varint64(number)) return false;
+  }
+  absl::string_view nodes_hash;
+  absl::string_view last_key;
+  if (!state->Bytes(&nodes_hash) || !state->Bytes(&last_key)) return false;
+  total_ = RecordTally(total);
+  last_key_ = std::string(last_key);
+  nodes.sha256 = std::string(nodes_hash);
+  if (!nodes_hash.empty()) {
+    sections_ = {nodes};
+    section_ = SnapshotSection::kEdges;
+  }
+  output_.clear();
+  return file_hash_.Restore(state) && section_hash_.Restore(state);
 }
 
 void SnapshotWriter::Emit(const std::string& text) {

@@ -26,6 +26,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/coding.h"
 #include "core/base/sha256.h"
 #include "core/migrate/snapshot_lines.h"
 #include "core/migrate/snapshot_record.h"
@@ -44,6 +45,11 @@ class SnapshotWriter {
   absl::Status Add(const graph::Node& node, Timestamp ts);
   absl::Status Add(const graph::Relationship& relationship, Timestamp ts);
   void Finish();
+
+  // Of a full snapshot that is not finished. Save closes the open block and appends the state. A
+  // new writer that has restored it produces the bytes that this one would produce next.
+  void Save(std::string* state);
+  bool Restore(ByteReader* state);
 
   std::string TakeOutput();
   const storage::GraphDigest& digest() const { return total_.digest(); }

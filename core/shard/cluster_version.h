@@ -44,6 +44,8 @@ inline constexpr uint32_t kLookupClusterVersion = 10;
 inline constexpr uint32_t kAnalyzersClusterVersion = 10;
 // Lets explicit transactions reserve data and move to a later timestamp.
 inline constexpr uint32_t kTurnsClusterVersion = 10;
+// Stores the checkpoint of a full snapshot in the state of the backup.
+inline constexpr uint32_t kResumedBackupClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs

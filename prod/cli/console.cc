@@ -74,7 +74,12 @@ ExitCode Report(const absl::Status& status, const Console& console) {
                    "--password-file, or with a context.\n";
   }
   if (absl::IsDeadlineExceeded(status)) console.err << "Raise --timeout to allow more time.\n";
-  if (absl::IsDeadlineExceeded(status) || absl::StrContains(error.message(), "no leader")) {
+  // A node that ends a statement for its duration has been working on it.
+  const bool ran_long =
+      error.has_batches() || absl::StrContains(error.message(), "timed out after ");
+  const bool repeated = absl::StrContains(error.message(), " attempts in ");
+  if ((absl::IsDeadlineExceeded(status) && (!ran_long || repeated)) ||
+      absl::StrContains(error.message(), "no leader")) {
     console.err << "A shard is available only while a majority of its replicas is up; check "
                    "`graphdb-cli cluster status`.\n";
   }

@@ -164,6 +164,7 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
     client_options.retry_for = client_options.settle_for = client_options.timeout;
     client_options.timeout = Duration::Seconds(kWriteTimeoutSecondsDefault);
   }
+  if (options.allows_batches) batches_.Attach(!flags_.timeout_s.has_value(), &client_options);
   std::vector<std::string>& addresses = client_options.addresses;
   absl::c_rotate(addresses,
                  addresses.begin() + static_cast<ptrdiff_t>(options.number % addresses.size()));

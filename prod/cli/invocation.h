@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/env/time.h"
+#include "prod/cli/batch_watch.h"
 #include "prod/cli/console.h"
 #include "prod/cli/global_flags.h"
 #include "prod/client/client.h"
@@ -43,6 +44,8 @@ struct ConnectOptions {
   // Unless --timeout is given, each call may take 10 minutes, which is the longest that a server
   // allows a statement. A call that fails, or whose outcome is unknown, is retried for 30 seconds.
   bool large_write = false;
+  // Statements may run in batches. Unless --timeout is given, those have no limit as a whole.
+  bool allows_batches = false;
   // The number of a client among several of one command. It selects the address to begin with, and
   // only client 0 reports that it is still waiting.
   size_t number = 0;
@@ -61,6 +64,8 @@ class Invocation {
   const GlobalFlags& flags() const { return flags_; }
   // --timeout, or its default.
   Duration timeout() const;
+  // What the node has reported of the running statement in batches.
+  BatchWatch& batches() { return batches_; }
 
   // Returns a client that lives as long as this object. Each call makes a new one, and nothing is
   // sent yet. If the target is invalid, prints why and returns null; the command returns kUsage.
@@ -75,6 +80,7 @@ class Invocation {
   const GlobalFlags flags_;
   const Console console_;
   const TransportFactory make_transport_;
+  BatchWatch batches_;
   std::vector<std::unique_ptr<client::Transport>> transports_;
   std::vector<std::unique_ptr<client::Client>> clients_;
 };

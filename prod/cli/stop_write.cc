@@ -26,9 +26,6 @@ std::optional<std::string> StopWrite(client::Client* client, const InterruptedWr
   if (HasWord(head, "index") || HasWord(head, "constraint")) {
     return "A change of an index or constraint goes on once it has begun; see SHOW INDEXES.\n";
   }
-  if (HasWord(text, "transactions")) {
-    return "The transactions that the statement had completed stay committed.\n";
-  }
   client->ResumeWrite(write.session, write.sequence, write.attempt);
   const absl::StatusOr<client::QueryResult> result = client->Query(kEmptyWrite, {}, false);
   if (!result.ok()) return std::nullopt;

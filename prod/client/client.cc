@@ -15,6 +15,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
 #include "core/client/safe_retry.h"
+#include "core/cluster/api/batch_report.h"
 #include "prod/env/os_random.h"
 #include "prod/rpc/errors.h"
 
@@ -34,6 +35,8 @@ uint64_t DrawSession(Random* random) { return random->Next() | 1; }
 // became of a request comes before the call's deadline.
 constexpr Duration kWayBackMax = Duration::Milliseconds(500);
 Duration NodesShare(Duration timeout) { return timeout - std::min(timeout / 10, kWayBackMax); }
+
+constexpr Duration kOpenEndedCall = Duration::Seconds(int64_t{30} * 24 * 3600);
 
 Duration AttemptTimeout(const ClientOptions& options, Duration left) {
   const Duration timeout = std::max(left, Duration::Milliseconds(1));
@@ -64,7 +67,9 @@ struct Tried {
 };
 
 absl::Status GaveUp(v1::ErrorInfo last, bool unknown, const Tried& tried) {
+  last.set_message(std::string(cluster::WithoutBatchReport(last.message())));
   if (tried.attempts > 1 || unknown) last.set_message(tried.ToString() + last.message());
+  if (last.has_batches() && !unknown) cluster::ReportBatches(last.batches(), &last);
   if (unknown) {
     return ToStatus(
         MakeError(absl::StatusCode::kUnknown, v1::OUTCOME_UNKNOWN,
@@ -75,6 +80,17 @@ absl::Status GaveUp(v1::ErrorInfo last, bool unknown, const Tried& tried) {
     return ToStatus(MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE, last.message()));
   }
   return ToStatus(last);
+}
+
+// Only the node that ran the statement knows more than `reported`.
+absl::Status WithBatches(const absl::Status& status, v1::BatchProgress reported) {
+  v1::ErrorInfo error = prod::ToErrorInfo(status);
+  const bool exact = error.has_batches() && !error.batches().incomplete();
+  const bool unknown = error.reason() == v1::OUTCOME_UNKNOWN;
+  if (reported.batches() > 0 && !unknown) error.set_reason(v1::PARTIALLY_APPLIED);
+  reported.set_incomplete(unknown || error.reason() == v1::PARTIALLY_APPLIED);
+  cluster::ReportBatches(exact ? error.batches() : reported, &error);
+  return ToStatus(error);
 }
 
 }  // namespace
@@ -167,8 +183,9 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
       delivered = !request.has_query();  // Query starts over with each attempt
       return on_response(response);
     };
-    const Attempt attempt =
-        transport_->CallUnlessCancelled(address, request, timeout, take, options_.cancellation);
+    const Attempt attempt = transport_->CallUnlessCancelled(
+        address, request, request.query().timeout_per_batch() ? kOpenEndedCall : timeout, take,
+        options_.cancellation);
     const RetryStep step = retry.After(request, attempt, Now());
     if (step.action == RetryAction::kSucceeded) return absl::OkStatus();
     const bool unknown = retry.unknown();
@@ -271,14 +288,21 @@ absl::StatusOr<QueryResult> Client::RunQuery(v1::ClientRequest request) {
   bool of_the_past = false;
   QueryResult result;
   uint64_t attempt = 0;  // whose rows are in the result
+  const bool in_batches = !read_only && options_.runs_in_batches != nullptr &&
+                          options_.runs_in_batches(request.query().text());
+  request.mutable_query()->set_report_progress(in_batches);
+  request.mutable_query()->set_timeout_per_batch(in_batches && options_.timeout_per_batch);
+  v1::BatchProgress progress;
   const absl::Status status =
       Call(std::move(request), !read_only, [&](const v1::ClientResponse& response) {
         if (std::exchange(attempt, stats_.attempts) != stats_.attempts) result = QueryResult();
+        if (response.has_progress()) progress = response.progress();
+        if (response.has_progress() && options_.on_progress) options_.on_progress(progress);
         AddResponse(response, &result);
         of_the_past = response.of_the_past();
         return true;
       });
-  if (!status.ok()) return status;
+  if (!status.ok()) return in_batches ? WithBatches(status, progress) : status;
   if (asks_for_past && !of_the_past) return PastIgnored();
   return result;
 }

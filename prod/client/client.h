@@ -53,6 +53,13 @@ struct ClientOptions {
   // Lets another thread end a call, which then fails with TERMINATED, or with OUTCOME_UNKNOWN if
   // it may have written. May be null.
   Cancellation* cancellation = nullptr;
+  // Says whether a statement runs in batches. The errors of such a statement begin with what is
+  // known to be committed, even if its node is lost. May be null.
+  std::function<bool(absl::string_view text)> runs_in_batches = nullptr;
+  // For such a statement, `timeout` limits each batch and each time without progress.
+  bool timeout_per_batch = false;
+  // Is told what it has committed, about once a second. May be null.
+  std::function<void(const v1::BatchProgress&)> on_progress = nullptr;
 };
 
 struct TransactionOptions {

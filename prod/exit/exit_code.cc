@@ -24,6 +24,8 @@ ExitCode ExitCodeOfAnswer(const absl::Status& status) {
   switch (ToErrorInfo(status).reason()) {
     case v1::OUTCOME_UNKNOWN:
       return kUnknown;
+    case v1::PARTIALLY_APPLIED:  // even after a timeout, it must not simply be repeated
+      return kRefused;
     case v1::NOT_LEADER:
     case v1::FORMING:
     case v1::UNAVAILABLE_SHARD:

@@ -12,6 +12,7 @@ TEST(ExitCodeTest, AnAnswerSaysWhetherARetryIsSafe) {
   };
   EXPECT_EQ(ExitCodeOfAnswer(absl::OkStatus()), 0);
   EXPECT_EQ(code(v1::SYNTAX, absl::StatusCode::kInvalidArgument), 1);
+  EXPECT_EQ(code(v1::PARTIALLY_APPLIED, absl::StatusCode::kDeadlineExceeded), 1);
   EXPECT_EQ(code(v1::FORMING, absl::StatusCode::kUnavailable), 3);
   EXPECT_EQ(code(v1::OUTCOME_UNKNOWN, absl::StatusCode::kUnknown), 4);
   EXPECT_EQ(ExitCodeOfAnswer(absl::UnavailableError("x")), 3);

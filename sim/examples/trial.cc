@@ -234,6 +234,9 @@ TrialVerdict ExampleTrial::JudgeMessage(const std::string& message) const {
     pattern = absl::StrCat(position, pattern, " (", step_.error.type, ": ", step_.error.detail, ")",
                            excerpt);
   }
+  if (step_.error.reason == v1::PARTIALLY_APPLIED || message.starts_with("Committed: ")) {
+    pattern = absl::StrCat("Committed: ** batch**. ", pattern);
+  }
   return MatchesPattern(message, pattern) ? TrialVerdict() : Mismatch(message, pattern);
 }
 

@@ -148,6 +148,16 @@ void DrawZones(Random& rng, RunOptions* options) {
   options->shards = 5;
 }
 
+void DrawStatementsDrill(Random& rng, RunOptions* options) {
+  options->drill = Drill::kStatements;
+  if (rng.Chance(1, 4)) DrawShortRetention(rng, options);
+}
+
+void DrawBackupDrill(Random& rng, RunOptions* options) {
+  options->drill = Drill::kBackup;
+  if (rng.Chance(1, 3)) options->knobs.thresholds["backup-part-elements"] = 4;
+}
+
 void DrawHealth(Random& rng, RunOptions* options) {
   options->drill = Drill::kHealth;
   if (rng.Chance(1, 4)) return;
@@ -261,8 +271,8 @@ constexpr Feature kFeatures[] = {
          Procedure("drill-recover", 14, 133, 0, "drill.recovered", &SetDrill<Drill::kRecover>)),
     Procedure("drill-rebuild", 10, 92, 6'000, "drill.rebuilt", &SetDrill<Drill::kRebuild>),
     Procedure("drill-transfer", 14, 96, 6'000, "", &SetDrill<Drill::kTransfer>),
-    Procedure("drill-statements", 20, 127, 6'000, "", &SetDrill<Drill::kStatements>),
-    Procedure("drill-backup", 35, 144, 6'000, "backup.", &SetDrill<Drill::kBackup>),
+    Procedure("drill-statements", 20, 127, 6'000, "", &DrawStatementsDrill),
+    Procedure("drill-backup", 35, 144, 6'000, "backup.", &DrawBackupDrill),
     OnNodes(4, Procedure("drill-zones", 22, 229, 6'000, "", &DrawZones)),
     Procedure("drill-upgrade", 10, 76, 6'000, "", &SetDrill<Drill::kUpgrade>),
     Procedure("drill-abandon", 15, 53, 6'000, "", &SetDrill<Drill::kAbandon>),

@@ -436,7 +436,9 @@ void World::Call(uint32_t client, NodeId gateway, const v1::ClientRequest& reque
         if (!login_.empty() && !copy.has_credentials())
           copy.mutable_credentials()->set_user(login_);
         const auto call = calls_.find(id);
-        if (call != calls_.end() && !copy.has_admin() && copy.timeout_ms() > 0) {
+        // Only a client that knows its statement to run in batches asks for progress.
+        const bool open_ended = copy.query().timeout_per_batch() && copy.query().report_progress();
+        if (call != calls_.end() && !copy.has_admin() && copy.timeout_ms() > 0 && !open_ended) {
           call->second.timeout = Duration::Milliseconds(copy.timeout_ms());
         }
         const auto reply = std::bind_front(&World::OnReply, this, id);

@@ -53,6 +53,11 @@ class SnapshotFileWriter {
   virtual absl::Status Begin(const SnapshotHeader& header, std::string* out) = 0;
   virtual absl::Status Add(const ElementVersion& element, std::string* out) = 0;
   virtual absl::Status Finish(std::string* out) = 0;
+  // Completes the bytes of all elements so far. Returns the state with which another writer of a
+  // full snapshot continues, after its Begin.
+  virtual std::string Save(std::string* out) = 0;
+  // False if the state is damaged or of another version of the program.
+  virtual bool Restore(absl::string_view state) = 0;
 };
 
 using MakeSnapshotWriter = std::function<std::unique_ptr<SnapshotFileWriter>()>;

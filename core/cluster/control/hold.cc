@@ -66,7 +66,8 @@ const HoldView* FindHold(const std::vector<HoldView>& holds, const std::string& 
   return found == holds.end() ? nullptr : &*found;
 }
 
-Hold::Hold(const Context& context, v1::HoldKind kind) : context_(context) {
+Hold::Hold(const Context& context, v1::HoldKind kind)
+    : context_(context), lease_(context.options.holds.lease) {
   hold_.set_kind(kind);
   hold_.set_keeps_changes(kind != v1::HOLD_READER);
   hold_.set_budget_bytes(context.options.holds.budget_bytes / context.options.num_shards);
@@ -91,6 +92,14 @@ std::shared_ptr<Hold> Hold::Adopt(const Context& context, std::string id) {
   return hold;
 }
 
+Duration Hold::SlowAfter(const Context& context) {
+  const Duration retention =
+      txn::ShardLeaderOptions().janitor_period * context.options.tuning.version_retention_periods;
+  return std::min(kSlowReaderAfter, retention / 2);
+}
+
+void Hold::LimitLease(Duration lease_max) { lease_ = std::min(lease_, lease_max); }
+
 Task<absl::Status> Hold::TryToTake(Timestamp timestamp) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context_.router.GetTimestamp());
   if (timestamp > now && !copied_) {
@@ -107,7 +116,7 @@ Task<absl::Status> Hold::TryToTake(Timestamp timestamp) {
   if (hold_.kind() == v1::HOLD_READER) hold_.set_timestamp(from.value());
   v1::ShardControl control;
   *control.mutable_take_hold()->mutable_hold() = hold_;
-  control.mutable_take_hold()->set_duration_ms(Milliseconds(context_.options.holds.lease));
+  control.mutable_take_hold()->set_duration_ms(Milliseconds(lease_));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context_, control));
   if (!AnyRefused(replies)) co_return absl::OkStatus();
   (void)co_await Release();
@@ -131,9 +140,7 @@ Task<absl::Status> Hold::Take(Timestamp timestamp) {
 
 void Hold::TakeIfSlow(Timestamp timestamp) {
   if (context_.router.ClusterVersion() < shard::kMigrationClusterVersion) return;
-  const Duration retention =
-      txn::ShardLeaderOptions().janitor_period * context_.options.tuning.version_retention_periods;
-  timer_ = context_.env.scheduler.After(std::min(kSlowReaderAfter, retention / 2), "admin.hold",
+  timer_ = context_.env.scheduler.After(SlowAfter(context_), "admin.hold",
                                         [weak = weak_from_this(), timestamp] {
                                           const std::shared_ptr<Hold> self = weak.lock();
                                           if (self == nullptr) return;
@@ -146,8 +153,8 @@ void Hold::TakeIfSlow(Timestamp timestamp) {
 
 void Hold::RenewLater() {
   if (stopped_) return;
-  timer_ = context_.env.scheduler.After(context_.options.holds.lease / kRenewalsPerLease,
-                                        "admin.hold", [weak = weak_from_this()] {
+  timer_ = context_.env.scheduler.After(lease_ / kRenewalsPerLease, "admin.hold",
+                                        [weak = weak_from_this()] {
                                           const std::shared_ptr<Hold> self = weak.lock();
                                           if (self == nullptr) return;
                                           self->timer_ = env::kNoTimer;
@@ -178,7 +185,7 @@ Task<absl::Status> Hold::SendRenewal(Duration duration, bool finish) {
       "hold ", hold_.id(), " has ended: it expired, was released or exceeded holds.budget"));
 }
 
-Task<absl::Status> Hold::Renew() { return SendRenewal(context_.options.holds.lease, false); }
+Task<absl::Status> Hold::Renew() { return SendRenewal(lease_, false); }
 
 Task<absl::Status> Hold::SetTimestamp(Timestamp timestamp, uint64_t id_bound,
                                       v1::IndexDefinitions indexes) {

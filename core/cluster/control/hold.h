@@ -44,6 +44,11 @@ class Hold : public std::enable_shared_from_this<Hold> {
   static std::shared_ptr<Hold> Adopt(const Context& context, std::string id);
   Hold(const Context& context, v1::HoldKind kind);
 
+  // A reader that has run for this long needs a hold.
+  static Duration SlowAfter(const Context& context);
+  // Call it before Take.
+  void LimitLease(Duration lease_max);
+
   // Empty before Take.
   const std::string& id() const { return hold_.id(); }
 
@@ -69,6 +74,7 @@ class Hold : public std::enable_shared_from_this<Hold> {
   void RenewLater();
 
   const Context& context_;
+  Duration lease_;
   v1::ShardHold hold_;
   bool copied_ = false;
   bool stopped_ = false;

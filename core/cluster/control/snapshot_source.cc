@@ -1,5 +1,6 @@
 #include "core/cluster/control/snapshot_source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,11 +13,36 @@
 namespace graphdb::cluster::control {
 namespace {
 
+// A copy waits for a shard that does not answer as long as it has been running, up to this time.
+constexpr Duration kShardAwaitedMax = Duration::Seconds(30);
+
 storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
   return storage::LogicalRange(tag, storage::SlotRange{span.first, span.last});
 }
 
 }  // namespace
+
+SnapshotSource::SnapshotSource(const Context& context, shard::ShardMap map, Timestamp at,
+                               const v1::SnapshotCursor& from)
+    : context_(context),
+      map_(std::move(map)),
+      at_(at),
+      begun_(context.env.clock.Monotonic()),
+      check_(context, CopyCheck::Extent::kElements, from.tally()),
+      phase_(static_cast<Phase>(std::min(from.phase(), static_cast<uint32_t>(Phase::kCheck)))),
+      shard_(std::min<size_t>(from.shard(), map_.shards().size() - 1)),
+      span_(std::min<size_t>(from.span(), map_.shards()[shard_].slots.size() - 1)),
+      resume_(from.resume()) {}
+
+v1::SnapshotCursor SnapshotSource::Cursor() const {
+  v1::SnapshotCursor cursor;
+  cursor.set_phase(static_cast<uint32_t>(phase_));
+  cursor.set_shard(static_cast<uint32_t>(shard_));
+  cursor.set_span(static_cast<uint32_t>(span_));
+  cursor.set_resume(resume_);
+  *cursor.mutable_tally() = check_.tally();
+  return cursor;
+}
 
 std::string SnapshotSource::BeginOfRange() const {
   return RangeOf(tag(), map_.shards()[shard_].slots[span_]).begin;
@@ -48,14 +74,18 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
     read.set_read_ts(at_.value());
     const bool at_one_timestamp = !GRAPHDB_MUTANT("prop-P7.at-one-timestamp");
     GRAPHDB_CO_RETURN_IF_ERROR(co_await check_.Begin(std::move(read), at_one_timestamp));
-    co_return co_await VisitPage(std::move(visit));
+    const Instant begun = context_.env.clock.Monotonic();
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await VisitPage(std::move(visit)));
+    if (pace_.has_value()) (void)co_await pace_->AfterPage(context_.env.clock.Monotonic() - begun);
+    co_return absl::OkStatus();
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool passed, co_await check_.Conclude());
   if (passed) phase_ = Phase::kDone;
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
+Task<absl::Status> SnapshotSource::ReadPage() {
   const ShardId shard = map_.shards()[shard_].shard;
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(at_.value());
@@ -65,11 +95,18 @@ Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
     if (now.ok()) request.mutable_read()->set_read_ts(now->value());
   }
   v1::ReadRange* range = request.mutable_read()->add_ranges();
-  range->set_limit(context_.options.snapshot_page_entries);
+  const uint32_t entries = context_.options.snapshot_page_entries;
+  range->set_limit(pace_.has_value() ? pace_->PageEntries(entries) : entries);
   range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
   range->mutable_range()->set_end(EndOfRange());
   v1::ShardResponse* const response = &response_;
-  const absl::Status sent = co_await context_.router.SendInto(shard, std::move(request), response);
+  const Instant asked = context_.env.clock.Monotonic();
+  const Instant give_up = asked + std::min(asked - begun_, kShardAwaitedMax);
+  absl::Status sent = co_await context_.router.SendInto(shard, request, response);
+  while (!sent.ok() && context_.env.clock.Monotonic() < give_up) {
+    (void)co_await context_.router.Sleep(Router::kPauseMax);
+    sent = co_await context_.router.SendInto(shard, request, response);
+  }
   if (!sent.ok()) co_return sent;
   if (response->status() == v1::SHARD_TOO_OLD) {
     co_return absl::AbortedError(
@@ -80,8 +117,11 @@ Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
     co_return absl::UnavailableError(
         absl::StrCat("shard ", shard.value(), ": ", response->message()));
   }
-  GRAPHDB_CO_RETURN_IF_ERROR(check_.NotePage(shard, tag(), response->read()));
-  const v1::ReadRangeResult& result = response->read().ranges(0);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
+  v1::ReadRangeResult& result = *response_.mutable_read()->mutable_ranges(0);
   int count = result.entries_size();
   if (GRAPHDB_MUTANT("prop-P7.page-boundary") && !result.resume().empty()) --count;
   const auto visit_all = [&]() -> absl::Status {
@@ -89,6 +129,10 @@ Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
       const v1::ReadEntry& entry = result.entries(i);
       if (!storage::IsElementKey(entry.key())) continue;
       GRAPHDB_RETURN_IF_ERROR(visit({entry.key(), Timestamp(entry.version()), entry.value()}));
+      if (full_ == nullptr || i + 1 == result.entries_size() || !full_()) continue;
+      result.set_resume(result.entries(i + 1).key());
+      result.mutable_entries()->DeleteSubrange(i + 1, result.entries_size() - i - 1);
+      break;
     }
     return absl::OkStatus();
   };
@@ -96,6 +140,7 @@ Task<absl::Status> SnapshotSource::VisitPage(Visit visit) {
       OnWorker(context_.env.workers, env::Workers::Lane::kBackground, "snapshot.encode", visit_all);
   const absl::Status status = co_await visited;
   if (!status.ok()) co_return status;
+  GRAPHDB_CO_RETURN_IF_ERROR(check_.NotePage(map_.shards()[shard_].shard, tag(), response_.read()));
   if (result.resume().empty()) {
     NextRange();
   } else {

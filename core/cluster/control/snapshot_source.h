@@ -6,11 +6,13 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/snapshot_service.h"
+#include "core/cluster/control/client_pace.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/copy_check.h"
 #include "core/env/task.h"
@@ -20,12 +22,15 @@ namespace graphdb::cluster::control {
 
 class SnapshotSource {
  public:
-  // `map` has a shard.
-  SnapshotSource(const Context& context, shard::ShardMap map, Timestamp at)
-      : context_(context),
-        map_(std::move(map)),
-        at_(at),
-        check_(context, CopyCheck::Extent::kElements) {}
+  // `map` has a shard. A cursor is that of a source with the same map and timestamp.
+  SnapshotSource(const Context& context, shard::ShardMap map, Timestamp at,
+                 const v1::SnapshotCursor& from = {});
+
+  // `full` is asked after each element, on the worker. If it is true, the page ends there.
+  void PauseWhen(std::function<bool()> full) { full_ = std::move(full); }
+  void YieldToClients() { pace_.emplace(context_); }
+  // Requires !done().
+  v1::SnapshotCursor Cursor() const;
 
   using Visit = std::function<absl::Status(const ElementVersion&)>;
   // Reads the next page and visits its elements, on a worker. The last calls visit nothing, and
@@ -39,6 +44,7 @@ class SnapshotSource {
  private:
   enum class Phase { kNodes, kRelationships, kCheck, kDone };
 
+  Task<absl::Status> ReadPage();
   Task<absl::Status> VisitPage(Visit visit);
   storage::Tag tag() const {
     return phase_ == Phase::kNodes ? storage::Tag::kNode : storage::Tag::kEdge;
@@ -50,7 +56,10 @@ class SnapshotSource {
   const Context& context_;
   const shard::ShardMap map_;
   const Timestamp at_;
+  const Instant begun_;
   CopyCheck check_;
+  std::function<bool()> full_;
+  std::optional<ClientPace> pace_;
   Phase phase_ = Phase::kNodes;
   size_t shard_ = 0;
   size_t span_ = 0;

@@ -270,6 +270,8 @@ void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
   if (shifted) left = std::max(left / 10, std::min(left / 2, kShadowTimeMin));
   const int64_t left_ms = std::max<int64_t>((left + Duration::Microseconds(999)).milliseconds(), 1);
   message.set_timeout_ms(static_cast<uint32_t>(left_ms));
+  // The call ends after that time, so the node must have answered by then.
+  if (message.has_query()) message.mutable_query()->clear_timeout_per_batch();
 
   env::RemoteCall call;
   call.address = routes_.Address(request->target);

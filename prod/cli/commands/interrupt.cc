@@ -7,6 +7,7 @@
 #include <csignal>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "prod/cli/stop_write.h"
@@ -71,8 +72,10 @@ void InterruptGuard::AwaitSignal() {
 
 void InterruptGuard::SettleIfSignalled() {
   if (first_signal == 0) return;
-  PrintFromHandler("graphdb-cli: interrupted\n");
-  const std::string outcome = Settle();
+  // A statement in batches cannot be settled; it ends with the connection.
+  const std::optional<std::string> batches = call_.batches().Report();
+  PrintFromHandler(absl::StrCat("graphdb-cli: ", batches ? *batches + ". " : "", "interrupted\n"));
+  const std::string outcome = batches.has_value() ? write_.place : Settle();
   if (unsettled_advice.exchange(nullptr) != nullptr) PrintFromHandler(outcome);
   EndBy(first_signal);
 }

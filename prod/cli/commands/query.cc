@@ -15,6 +15,7 @@
 #include "absl/time/time.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/api/batch_report.h"
 #include "core/cluster/api/moment.h"
 #include "prod/cli/commands/interrupt.h"
 #include "prod/cli/invocation.h"
@@ -101,7 +102,8 @@ class Runner {
     const auto keep_profile = [this](const v1::ClientResponse& response) {
       profile_ = List(response.rows().profile());
     };
-    client_ = call_.Connect({.large_write = !flags_.read_only, .observer = keep_profile});
+    client_ = call_.Connect(
+        {.large_write = !flags_.read_only, .allows_batches = true, .observer = keep_profile});
     if (client_ == nullptr) return kUsage;
     ExitCode code = kOk;
     for (size_t number = first(); number <= statements.size() && code == kOk; ++number) {
@@ -153,8 +155,10 @@ class Runner {
     const Console& console = call_.console();
     v1::ErrorInfo error = prod::ToErrorInfo(status);
     if (flags_.script()) {
-      error.set_message(absl::StrCat(flags_.path() == "-" ? "standard input" : flags_.path(), ": ",
-                                     statement.Locate(error.message())));
+      error.set_message(
+          absl::StrCat(flags_.path() == "-" ? "standard input" : flags_.path(), ": ",
+                       statement.Locate(cluster::WithoutBatchReport(error.message()))));
+      if (error.has_batches()) cluster::ReportBatches(error.batches(), &error);
     }
     const ExitCode code = Report(prod::ToStatus(error), console);
     if (error.reason() == v1::READ_ONLY && flags_.at == kAbsent) {
@@ -165,7 +169,7 @@ class Runner {
                   << "; the statements before it stay committed.\n";
       if (code != kUnknown) console.err << "To continue, add --from-statement " << number << ".\n";
     }
-    if (code == kUnknown) console.err << advice;
+    if (code == kUnknown && !error.has_batches()) console.err << advice;
     return code;
   }
 

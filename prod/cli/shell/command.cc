@@ -73,7 +73,8 @@ void Converse(Invocation& call, Shell& shell, client::Cancellation& cancellation
 
 ExitCode Run(Invocation& call, bool history) {
   client::Cancellation cancellation;
-  client::Client* const client = call.Connect({.large_write = true, .cancellation = &cancellation});
+  client::Client* const client =
+      call.Connect({.large_write = true, .allows_batches = true, .cancellation = &cancellation});
   if (client == nullptr) return kUsage;
   const bool interactive = isatty(STDIN_FILENO) != 0;
   Shell shell(call, client, &cancellation, interactive);

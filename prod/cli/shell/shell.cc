@@ -12,6 +12,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/api/batch_report.h"
 #include "prod/cli/format_value.h"
 #include "prod/cli/result_output.h"
 #include "prod/cli/shell/line_editor.h"
@@ -70,7 +71,9 @@ ExitCode Shell::Run(const std::vector<prod::ScriptStatement>& statements, const 
     if (status.ok()) continue;
     v1::ErrorInfo error = prod::ToErrorInfo(status);
     if (!file.empty()) {
-      error.set_message(absl::StrCat(file, ": ", statement.Locate(error.message())));
+      error.set_message(
+          absl::StrCat(file, ": ", statement.Locate(cluster::WithoutBatchReport(error.message()))));
+      if (error.has_batches()) cluster::ReportBatches(error.batches(), &error);
     }
     const ExitCode code = Report(prod::ToStatus(error), call_.console());
     if (transaction_ != nullptr && !transaction_->is_open()) {
@@ -125,8 +128,9 @@ absl::Status Shell::RunStatement(const std::string& text) {
 }
 
 absl::Status Shell::ExplainInterruptedWrite(const std::string& text, const absl::Status& status) {
-  const bool unknown = prod::ToErrorInfo(status).reason() == v1::OUTCOME_UNKNOWN;
-  if (!unknown || !cancellation_->cancelled()) return status;
+  const v1::ErrorInfo error = prod::ToErrorInfo(status);
+  if (error.reason() != v1::OUTCOME_UNKNOWN || error.has_batches() || !cancellation_->cancelled())
+    return status;
   cancellation_->Reset();  // a second Ctrl-C gives up
   const std::optional<std::string> outcome =
       StopWrite(client_,

@@ -14,6 +14,7 @@
 #include "core/migrate/verify.h"
 #include "sim/model/restored.h"
 #include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/full_backup_trial.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/procedures/drills/target_loss.h"
 
@@ -42,6 +43,7 @@ class BackupDrill {
     for (int step = 0; step < 3 && console_.ok(); ++step) Step();
     world_.bucket().fault_ppm = 0;
     AwaitCurrent();
+    if (console_.ok()) InterruptAFullSnapshot(console_);
     if (console_.ok()) DamageTheTarget();
     if (console_.ok() && console_.rng().Chance(1, 4)) LoseTheHold();
     for (const Moment& moment : moments_) Check(moment);

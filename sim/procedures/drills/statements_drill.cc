@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "sim/env/sim_workers.h"
+#include "sim/procedures/drills/batches_trial.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/procedures.h"
 
@@ -393,6 +394,10 @@ class StatementsDrill {
 
 }  // namespace
 
-void DrillStatements(Console& console) { StatementsDrill(console).Run(); }
+void DrillStatements(Console& console) {
+  StatementsDrill(console).Run();
+  AwaitWhole(console);
+  if (console.ok()) TryBatches(console);
+}
 
 }  // namespace graphdb::sim
