@@ -50,7 +50,9 @@ Task<absl::Status> BatchRunner::RunOne(cypher::InnerTransaction batch, uint64_t 
   for (how.sequence = 1;; ++how.sequence) {  // ends when the statement is stopped
     GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
     status = co_await RunAndSettle(&running, how);
-    if (!absl::IsUnknown(status)) EndDoubt(&running);
+    // Only the new primary of a live migration could settle an earlier attempt.
+    const bool open = absl::IsUnknown(status) || (running.unsettled && txn::IsMoved(status));
+    if (!open) EndDoubt(&running);
     if (!IsOutage(status) || GRAPHDB_MUTANT("rule-J3.batch-waits")) break;
     GRAPHDB_COVER("statement.batch_waits");
     statement_.NoteObstacle(status);
@@ -69,6 +71,7 @@ Task<absl::Status> BatchRunner::RunAndSettle(Running* running, txn::RunRequest h
   };
   absl::Status status = (co_await manager_.Run(how, attempt)).status();
   for (how.retry = true; absl::IsUnknown(status) && statement_.stopped().ok();) {
+    running->unsettled = true;
     ++how.attempt;
     statement_.NoteObstacle(status);
     (void)co_await statement_.Pause(kOutagePause);
@@ -81,6 +84,7 @@ Task<absl::Status> BatchRunner::RunAndSettle(Running* running, txn::RunRequest h
 txn::AsyncOr<std::string> BatchRunner::Attempt(Running* running,
                                                txn::GraphTransaction& transaction) {
   EndDoubt(running);
+  running->unsettled = false;
   co_await baton_.Take();
   auto graph = Adapt(statement_, transaction, large_read_, &baton_);
   manager_.client().BeginReads(transaction.start_ts(), &statement_.stopped());

@@ -37,10 +37,11 @@ class BatchRunner {
   struct Running {
     cypher::InnerTransaction batch;
     bool in_doubt = false;
+    bool unsettled = false;  // the outcome of its last attempt was unknown
   };
 
   Task<absl::Status> RunOne(cypher::InnerTransaction batch, uint64_t session);
-  // kUnknown only if the statement has been stopped.
+  // kUnknown only if the statement has been stopped. After a cutover the outcome may stay open too.
   Task<absl::Status> RunAndSettle(Running* running, txn::RunRequest how);
   txn::AsyncOr<std::string> Attempt(Running* running, txn::GraphTransaction& transaction);
   void EndDoubt(Running* running);
