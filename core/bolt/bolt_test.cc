@@ -138,6 +138,20 @@ TEST_F(SessionTest, AStepWithAnUnknownOutcomeMayBeRepeatedByTheDriver) {
   EXPECT_THAT(host_.last_failure(), HasSubstr("Neo.TransientError"));
 }
 
+TEST_F(SessionTest, WithoutATimeoutTheLimitAppliesToEachBatch) {
+  host_.Receive(Hex("b3108178a0a0"));
+  const v1::ClientRequest& request = host_.requests().back().request;
+  EXPECT_EQ(request.timeout_ms(), 600'000u);
+  EXPECT_TRUE(request.query().timeout_per_batch());
+}
+
+TEST_F(SessionTest, ATimeoutOfHoursLimitsTheWholeStatement) {
+  host_.Receive(Hex("b3108178a0a18a74785f74696d656f7574ca006ddd00"));  // {tx_timeout: 7200000}
+  const v1::ClientRequest& request = host_.requests().back().request;
+  EXPECT_EQ(request.timeout_ms(), 7'200'000u);
+  EXPECT_FALSE(request.query().timeout_per_batch());
+}
+
 TEST_F(SessionTest, DiscardStopsARead) {
   host_.Receive(Hex("b3108178a0a0"));
   Rows(v1::STATEMENT_READ);
@@ -190,6 +204,9 @@ TEST(FailureTest, AFailedAssertionEndsWithTheTextOfTheApplication) {
   error.set_reason(v1::PARTIALLY_APPLIED);
   EXPECT_EQ(FailureOf(error).message,
             "Earlier transactions of the statement may have committed.\n" + head);
+  error.mutable_batches()->set_batches(2);
+  error.set_message("Committed: 2 batches. " + head + tail);
+  EXPECT_EQ(FailureOf(error).message, "Committed: 2 batches. " + head);
   error.set_message("line 1, column 6: no such index" + tail);
   EXPECT_EQ(FailureOf(error).message, error.message());
 }

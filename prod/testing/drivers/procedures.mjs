@@ -94,6 +94,12 @@ await run({
       `CALL apoc.cypher.run('UNWIND range(1, 99999) AS a UNWIND range(1, 99) AS b RETURN a, b', {})`]) {
       await assert.rejects(session.run(text), /query\.memory_budget/, text);
     }
+    const batches = 'UNWIND [1, 2, 3, 4, 0] AS i CALL (i) { CREATE (:Part {x: 1 / i}) } IN TRANSACTIONS OF 2 ROWS';
+    for (const config of [{}, { timeout: 7200000 }]) {
+      await assert.rejects(session.run(batches, {}, config),
+        { code: /ArithmeticError/, message: /^Committed: 2 batches with 4 rows\. / });
+    }
+    assert.equal(await count(driver, 'Part'), 8n);
     await session.close();
   },
 
