@@ -1,7 +1,5 @@
 #include "prod/cli/batch_watch.h"
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "core/cluster/api/batch_report.h"
 #include "core/cypher/api/query.h"
 
@@ -9,8 +7,7 @@ namespace graphdb::cli {
 namespace {
 
 bool RunsInBatches(absl::string_view text) {
-  // Most statements of a large script need not be planned twice.
-  if (!absl::StrContains(absl::AsciiStrToLower(text), "call")) return false;
+  if (!cluster::MayRunInBatches(text)) return false;
   const auto plan = cypher::Prepare(text, {});
   return plan.ok() && (*plan)->has_inner_transactions();
 }

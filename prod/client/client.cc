@@ -36,8 +36,6 @@ uint64_t DrawSession(Random* random) { return random->Next() | 1; }
 constexpr Duration kWayBackMax = Duration::Milliseconds(500);
 Duration NodesShare(Duration timeout) { return timeout - std::min(timeout / 10, kWayBackMax); }
 
-constexpr Duration kOpenEndedCall = Duration::Seconds(int64_t{30} * 24 * 3600);
-
 Duration AttemptTimeout(const ClientOptions& options, Duration left) {
   const Duration timeout = std::max(left, Duration::Milliseconds(1));
   return options.attempt_timeout > Duration() ? std::min(timeout, options.attempt_timeout)
@@ -184,8 +182,8 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
       return on_response(response);
     };
     const Attempt attempt = transport_->CallUnlessCancelled(
-        address, request, request.query().timeout_per_batch() ? kOpenEndedCall : timeout, take,
-        options_.cancellation);
+        address, request, request.query().timeout_per_batch() ? cluster::kOpenEndedCall : timeout,
+        take, options_.cancellation);
     const RetryStep step = retry.After(request, attempt, Now());
     if (step.action == RetryAction::kSucceeded) return absl::OkStatus();
     const bool unknown = retry.unknown();

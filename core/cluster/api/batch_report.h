@@ -1,4 +1,5 @@
-// The sentence with which every error of a statement that runs in batches begins (rule J2).
+// What nodes, proxies and clients share about a statement that runs in batches, above all the
+// sentence with which each of its errors begins (rule J2).
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -6,14 +7,23 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/env/time.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster {
 
 inline constexpr absl::string_view kBatchReportHead = "Committed: ";
+// The deadline of a call whose timeout applies to each batch.
+inline constexpr Duration kOpenEndedCall = Duration::Seconds(int64_t{30} * 24 * 3600);
+
+// False for most statements, which then need not be planned to find out.
+inline bool MayRunInBatches(absl::string_view text) {
+  return absl::StrContains(absl::AsciiStrToLower(text), "call");
+}
 
 // It has no full stop.
 inline std::string DescribeBatches(const v1::BatchProgress& progress) {

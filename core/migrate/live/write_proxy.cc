@@ -10,6 +10,7 @@
 #include "core/client/retry_policy.h"
 #include "core/client/safe_retry.h"
 #include "core/client/wire.h"
+#include "core/cluster/api/batch_report.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cypher/api/plan_cache.h"
 #include "core/migrate/live/proxy_transactions.h"
@@ -43,6 +44,10 @@ struct Request {
   WriteProxy::Reply reply;    // null after the last response
   WriteProxy::Backlog backlog;
   Instant deadline;
+  // If set, the node has this long for each batch, and `deadline` limits only holding and
+  // resending.
+  std::optional<Duration> batch_timeout;
+  bool hides_progress = false;  // only the proxy has asked for the reports
   bool may_write = true;
   client::SafeRetry retry;  // knows only the sends of this proxy
   bool delivered = false;   // a part of the answer was passed on, which a resend would repeat
@@ -71,6 +76,22 @@ Duration TimeoutOf(const v1::ClientRequest& message) {
       message.has_begin() ? cluster::kTimeoutMsMax : cluster::kDefaultTimeoutMs;
   return Duration::Milliseconds(given_ms == 0 ? default_ms
                                               : std::min(given_ms, cluster::kTimeoutMsMax));
+}
+
+// Applies rule J4 as a node does. The transport notices that a client has gone only between two
+// responses, so the proxy asks for reports of progress.
+void AllowBatches(Instant now, Request& request) {
+  v1::QueryRequest& query = *request.message.mutable_query();
+  request.hides_progress = !query.report_progress();
+  query.set_report_progress(true);
+  const uint32_t given_ms = request.message.timeout_ms();
+  if (given_ms == 0) {
+    request.batch_timeout = Duration::Milliseconds(cluster::kTimeoutMsMax);
+  } else if (query.timeout_per_batch()) {
+    request.batch_timeout = TimeoutOf(request.message);
+  } else {
+    request.deadline = now + Duration::Milliseconds(given_ms);
+  }
 }
 
 // Proxies and the sides of a migration must reach a side itself, whichever is the primary.
@@ -161,6 +182,7 @@ class WriteProxy::Impl {
   WriteProxyView View() const;
 
  private:
+  bool RunsInBatches(const v1::QueryRequest& query);
   bool Shifts(Request& request);
   ProxySide SideFor(const Request& request) const;
   void Send(const RequestPtr& request, bool shifted = false);
@@ -215,6 +237,7 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);
+  if (RunsInBatches(request->message.query())) AllowBatches(ports_.clock.Monotonic(), *request);
   if (!poller_.proxy_address().empty() &&
       poller_.proxy_address() == routes_.Address(routes_.Current(SideFor(*request)))) {
     return Fail(*request, absl::StatusCode::kFailedPrecondition,
@@ -229,6 +252,12 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   if (held_.empty() || routes_.Serves(routes_.Primary())) return Send(request);
   request->problem = held_.begin()->second->problem;
   Hold(request);
+}
+
+bool WriteProxy::Impl::RunsInBatches(const v1::QueryRequest& query) {
+  if (query.read_only() || !cluster::MayRunInBatches(query.text())) return false;
+  const auto plan = plans_.Get(query.text(), cypher::PrepareOptions());
+  return plan.ok() && (*plan)->has_inner_transactions();
 }
 
 bool WriteProxy::Impl::Shifts(Request& request) {
@@ -266,18 +295,19 @@ void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
   }
   // A shadow that hangs, or a read that is slow on both sides, must leave the primary time to
   // answer.
-  Duration left = request->deadline - request->sent_at;
+  const bool per_batch = request->batch_timeout.has_value();
+  Duration left = request->batch_timeout.value_or(request->deadline - request->sent_at);
   if (shifted) left = std::max(left / 10, std::min(left / 2, kShadowTimeMin));
   const int64_t left_ms = std::max<int64_t>((left + Duration::Microseconds(999)).milliseconds(), 1);
   message.set_timeout_ms(static_cast<uint32_t>(left_ms));
-  // The call ends after that time, so the node must have answered by then.
-  if (message.has_query()) message.mutable_query()->clear_timeout_per_batch();
+  if (message.has_query()) message.mutable_query()->set_timeout_per_batch(per_batch);
 
   env::RemoteCall call;
   call.address = routes_.Address(request->target);
   call.method = cluster::MethodOf(message);
   call.request = message.SerializeAsString();
-  call.timeout = Duration::Milliseconds(left_ms) + std::min(left / 20, kWayBackMax);
+  call.timeout = per_batch ? cluster::kOpenEndedCall
+                           : Duration::Milliseconds(left_ms) + std::min(left / 20, kWayBackMax);
   call.backlog = request->backlog;
   const size_t send = ++request->sends;
   call.on_response = [this, request, send](const std::string& bytes) {
@@ -297,6 +327,7 @@ void WriteProxy::Impl::Received(const RequestPtr& request, const std::string& by
     return Broken(request, absl::InternalError("cannot decode the response"), /*sent=*/true);
   }
   if (response.last()) return Answered(request, std::move(response));
+  if (response.has_progress() && request->hides_progress) return;
   request->delivered = true;
   if (request->message.admin().has_changes()) NoteChanges(response.admin().changes(), *request);
   if (const std::string& id = response.transaction_id(); !id.empty()) {

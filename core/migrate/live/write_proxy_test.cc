@@ -186,6 +186,57 @@ TEST_F(WriteProxyTest, PassesARequestToTheSourceWithoutTheClientsRouting) {
   EXPECT_EQ(proxy_->counters().source.requests, 1u);
 }
 
+constexpr char kInBatches[] = "UNWIND [1, 2] AS i CALL (i) { CREATE () } IN TRANSACTIONS";
+
+TEST_F(WriteProxyTest, OnlyTheUsersTimeoutLimitsAStatementInBatches) {
+  constexpr uint32_t kTenMinutes = 600'000;
+  constexpr uint32_t kHour = 3'600'000;
+  struct Case {
+    const char* text;
+    uint32_t timeout_ms;
+    bool per_batch;
+    uint32_t sent_timeout_ms;
+    bool sent_per_batch;
+  };
+  const Case cases[] = {{kInBatches, 0, false, kTenMinutes, true},
+                        {kInBatches, 2000, true, 2000, true},
+                        {kInBatches, kHour, true, kTenMinutes, true},
+                        {kInBatches, kHour, false, kHour, false},
+                        {"CALL () { CREATE () }", kHour, false, kTenMinutes, false},
+                        {"CREATE ()", 2000, true, 2000, false}};
+  Start();
+  for (const Case& one : cases) {
+    SCOPED_TRACE(::testing::Message() << one.text << " " << one.timeout_ms << " " << one.per_batch);
+    v1::ClientRequest request = Statement(one.text);
+    request.set_timeout_ms(one.timeout_ms);
+    request.mutable_query()->set_timeout_per_batch(one.per_batch);
+    Ask(request);
+    Sent sent = Take();
+    EXPECT_EQ(sent.request.timeout_ms(), one.sent_timeout_ms);
+    EXPECT_EQ(sent.request.query().timeout_per_batch(), one.sent_per_batch);
+    EXPECT_GT(sent.call.timeout.milliseconds(), int64_t{one.sent_timeout_ms});
+    EXPECT_EQ(sent.call.timeout > Duration::Seconds(int64_t{24} * 3600), one.sent_per_batch);
+    sent.Answer(Last());
+  }
+}
+
+TEST_F(WriteProxyTest, PassesOnProgressOnlyToAClientThatHasAskedForIt) {
+  Start();
+  for (const bool asks : {false, true}) {
+    answers_.clear();
+    v1::ClientRequest request = Statement(kInBatches);
+    request.mutable_query()->set_report_progress(asks);
+    Ask(request);
+    Sent sent = Take();
+    EXPECT_TRUE(sent.request.query().report_progress());
+    v1::ClientResponse report;
+    report.mutable_progress()->set_batches(1);
+    sent.call.on_response(report.SerializeAsString());
+    sent.Answer(Last());
+    EXPECT_EQ(answers_.size(), asks ? 2u : 1u);
+  }
+}
+
 TEST_F(WriteProxyTest, PassesOnAnErrorWithoutItsHint) {
   Start();
   Ask(Write());
