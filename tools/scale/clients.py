@@ -15,6 +15,7 @@ import random
 import sys
 import threading
 import time
+import traceback
 from pathlib import Path
 from typing import Iterable, Iterator
 
@@ -39,19 +40,27 @@ class Request:
     serial: int  # 0 for a read
     begin: float  # on the monotonic clock
     seconds: float
+    late_seconds: float  # by which the client's previous requests have delayed it
     outcome: str  # OK, UNKNOWN, WRONG or the code of an error
 
 
 def read_log(log: Path) -> Iterator[Request]:
     with open(log) as lines:
-        for serial, begin, seconds, outcome in (x.split() for x in lines if x.endswith("\n")):
-            yield Request(int(serial), float(begin), float(seconds), outcome)
+        for serial, *times, outcome in (line.split() for line in lines if line.endswith("\n")):
+            begin, seconds, late_seconds = map(float, times)
+            yield Request(int(serial), begin, seconds, late_seconds, outcome)
 
 
-def durations_ms(requests: list[Request], begin: float, end: float, writes: bool) -> list[float]:
-    """Returns the sorted durations of the reads or writes that ran at some time in the interval."""
-    return sorted(each.seconds * 1e3 for each in requests if bool(each.serial) == writes
-                  and each.begin <= end and each.begin + each.seconds >= begin)
+def overlapping(requests: list[Request], begin: float, end: float, writes: bool) -> list[Request]:
+    """Returns the reads or writes that ran at some time in the interval."""
+    return [each for each in requests if bool(each.serial) == writes
+            and each.begin <= end and each.begin + each.seconds >= begin]
+
+
+def p99_ms(requests: list[Request]) -> float:
+    """A request counts from when it was due, so a stall weighs as much as it lasts."""
+    latencies = sorted(each.late_seconds + each.seconds for each in requests)
+    return latencies[len(latencies) * 99 // 100] * 1e3
 
 
 def violations(requests: Iterable[Request], stored: Iterable[int]) -> list[str]:
@@ -76,7 +85,6 @@ class _Clients:
         self.stop = threading.Event()
 
     def run(self, index: int, address: str) -> None:
-        """A request that the previous one has delayed counts from when it was due."""
         draws = random.Random(f"{self.graph.seed} {self.first_serial} {index}")
         period = CLIENTS / REQUESTS_PER_SECOND
         due = time.monotonic() + period * index / CLIENTS
@@ -85,7 +93,7 @@ class _Clients:
             early = due - time.monotonic()
             if self.stop.wait(max(early, 0)):
                 return
-            begin = time.monotonic() if early > 0 else due
+            begin = time.monotonic()
             serial = next_serial if draws.random() < 0.5 else 0
             person = self.graph.person(draws.randrange(self.graph.nodes))
             try:
@@ -98,13 +106,13 @@ class _Clients:
             except OSError as error:
                 connection, outcome = None, UNKNOWN
                 print(f"{address}: {error}", file=sys.stderr)
-            took = time.monotonic() - begin
-            os.write(self.log, f"{serial} {begin:.6f} {took:.6f} {outcome}\n".encode())
+            times = f"{begin:.6f} {time.monotonic() - begin:.6f} {max(-early, 0):.6f}"
+            os.write(self.log, f"{serial} {times} {outcome}\n".encode())
             due += period
 
 
 def _exit_after_exception(details: threading.ExceptHookArgs) -> None:
-    threading.__excepthook__(details)
+    traceback.print_exception(details.exc_value)
     os._exit(1)
 
 

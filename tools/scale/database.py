@@ -40,7 +40,8 @@ class Database:
             write_atomically(file, [[node.raft, node.client, launcher.free_address(node.host)]
                                     for node in self.nodes])
         self.bolt: list[str] = []
-        for node, (node.raft, node.client, bolt) in zip(self.nodes, json.loads(file.read_text())):
+        for node, addresses in zip(self.nodes, json.loads(file.read_text())):
+            node.raft, node.client, bolt = addresses
             self.bolt.append(bolt)
         self.address = ",".join(node.client for node in self.nodes)
         cluster.more = lambda node: {

@@ -20,6 +20,7 @@ from plan import GIB, MIB
 from prod.testing.launcher.nodes import Failure
 
 _SAMPLE_SECONDS = 0.2
+_DISK_SAMPLING_SHARE = 0.02  # of a processor; a sample visits every file
 _FREE_BYTES_MIN = GIB // 2
 _STOP_SECONDS_MAX = 120
 _IDLE_SECONDS = 3  # longer than an idle node waits before it compacts
@@ -74,11 +75,13 @@ class Meter:
         self._ended_cpu_seconds = 0.0
         self.peak_memory: dict[str, int] = {}
         self.peak_disk = 0
+        self._disk_sample_due = 0.0
         self.watched: tuple[Path, str] | None = None  # a service whose disk is measured apart
         self.peak_watched_disk = 0
 
     def reset_peaks(self) -> None:
         self.peak_memory, self.peak_disk, self.peak_watched_disk, self.watched = {}, 0, 0, None
+        self._disk_sample_due = 0.0
         for process, _ in self._services.values():
             Path(f"/proc/{process.pid}/clear_refs").write_text("5")
 
@@ -162,6 +165,13 @@ class Meter:
                 pids[name] = process.pid
         for name, pid in pids.items():
             self._note_memory(name, _peak_bytes(pid))
+        if time.monotonic() >= self._disk_sample_due:
+            cpu_before = time.process_time()
+            self._sample_disk(pids)
+            cost = time.process_time() - cpu_before
+            self._disk_sample_due = time.monotonic() + cost / _DISK_SAMPLING_SHARE
+
+    def _sample_disk(self, pids: dict[str, int]) -> None:
         self.peak_disk = max(self.peak_disk, disk_bytes(self.folder, list(pids.values())))
         if self.watched and self.watched[1] in pids:
             used = disk_bytes(self.watched[0], [pids[self.watched[1]]])

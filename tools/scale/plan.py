@@ -17,7 +17,7 @@ MIB = 1 << 20
 GIB = 1 << 30
 
 # The assets that keep each file or folder.
-OWNERS = {
+OWNERS: dict[str, set[str]] = {
     "csv": {"csv"},
     "source": {"source"},
     "snapshot": {"snapshot"},
@@ -29,8 +29,9 @@ OWNERS = {
 _STANDARD = "snapshot restored copy switched"
 _LIVE = "shadow promoted cluster"
 
-# For the estimate of the disk space. A replica includes the first constraint and index.
-_REPLICA_BYTES_PER_NODE = 200
+# For the estimate of the disk space. A replica with the first constraint and index has 138 bytes
+# for each of 200,000 nodes; the rest allows for the longer ids of a larger graph.
+_REPLICA_BYTES_PER_NODE = 170
 _FIXED_BYTES = 2 * GIB  # Raft logs, reserves, and the free space below which nodes refuse writes
 
 
@@ -67,7 +68,7 @@ STEPS = [
     Step("cutover", 4.3, "source key shadow", "promoted"),
     Step("finalize", 4.3, "promoted", "cluster", frees="source key shadow promoted"),
     Step("index", 4.0, "cluster"),
-    Step("constraint", 4.8, "cluster"),
+    Step("constraint", 5.3, "cluster"),
     Step("backup", 4.8, "cluster"),
     Step("replace", 5.0, "cluster"),
     Step("check", 4.5, "cluster"),

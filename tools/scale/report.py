@@ -54,6 +54,9 @@ def print_results(results: Results) -> None:
         + [["The guide's limit", *(str(_GUIDE_P99_MS[kind]) for kind, _ in keys)]])
     for title, seconds in _pauses(results).items():
         print(f"{title}: {seconds:.3f} s")
+    for command in ("cutover", "rollback") if "cutover" in results else ():
+        pauses = ", ".join(f"{ms:,.0f}" for ms in results["cutover"][f"{command}_pauses_ms"])
+        print(f"Slowest write of each {command}: {pauses} ms")
     if joined := results.get("replace"):
         print(f"Peak disk of the joining node: {joined['joining_peak_mib']:,.0f} MiB, for "
               f"{joined['data_mib']:,.0f} MiB of data")

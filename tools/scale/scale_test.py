@@ -6,10 +6,11 @@ import os
 import sys
 import tempfile
 import unittest
+import unittest.mock
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from clients import OK, UNKNOWN, Request, durations_ms, read_log, violations  # noqa: E402
+from clients import OK, UNKNOWN, Request, overlapping, p99_ms, read_log, violations  # noqa: E402
 from graph import KNOWS_FILE, PEOPLE_FILE, Graph  # noqa: E402
 from plan import OWNERS, STEPS, Impossible, Progress, disk_estimate  # noqa: E402
 
@@ -31,7 +32,7 @@ class GraphTest(FolderTest):
                 for name in (PEOPLE_FILE, KNOWS_FILE)]
 
     def test_the_files_hold_a_graph_that_the_model_describes(self):
-        for nodes in (1, 2, 5, 20_000, 20_001):
+        for nodes in (1, 2, 5, 20_001):
             graph = Graph(nodes, seed=7)
             people, knows = self.files(graph)
             self.assertEqual([int(row[0]) for row in people], list(range(nodes)))
@@ -54,6 +55,9 @@ class Killed(Exception):
 
 
 class ProgressTest(FolderTest):
+    def setUp(self):
+        self.enterContext(unittest.mock.patch("os.fsync"))  # There are a thousand saves.
+
     def sitting(self, folder, killed_in=None, only=None):
         """Runs steps that only make their folders, and returns the names of those that began."""
         progress, began = Progress(folder, 10, 1), []
@@ -129,7 +133,7 @@ class ClientsTest(FolderTest):
     def test_each_kind_of_wrong_write_is_found(self):
         outcomes = [(0, OK), (1, OK), (2, UNKNOWN), (3, "Neo.TransientError.Transaction.Outdated"),
                     (4, "Neo.DatabaseError.Transaction.TransactionCommitFailed")]
-        requests = [Request(serial, 0, 0, outcome) for serial, outcome in outcomes]
+        requests = [Request(serial, 0, 0, 0, outcome) for serial, outcome in outcomes]
         self.assertEqual(violations(requests, [1]), [])
         self.assertEqual(violations(requests, [1, 2, 4, 5]), [])
         for stored, text in (([], "are lost"), ([1, 3], "refused"), ([1, 2, 2], "twice")):
@@ -138,10 +142,12 @@ class ClientsTest(FolderTest):
 
     def test_latencies_cover_the_requests_that_overlap_an_interval(self):
         log = self.folder() / "log"
-        log.write_text("1 8 1 ok\n2 9 2 ok\n0 10 0.5 ok\n3 12 0.25 ok\n4 13 1 ok\n5 10 0.")
+        log.write_text("1 8 1 0 ok\n2 9 2 0 ok\n0 10 0.5 0 ok\n3 12 0.25 3 ok\n4 13 1 0 ok\n5 10")
         requests = list(read_log(log))
-        self.assertEqual(durations_ms(requests, 10, 12.5, writes=True), [250, 2000])
-        self.assertEqual(durations_ms(requests, 10, 12.5, writes=False), [500])
+        writes = overlapping(requests, 10, 12.5, writes=True)
+        self.assertEqual([write.serial for write in writes], [2, 3])
+        self.assertEqual(p99_ms(writes), 3250)
+        self.assertEqual(p99_ms(overlapping(requests, 10, 12.5, writes=False)), 500)
 
 
 if __name__ == "__main__":

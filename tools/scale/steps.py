@@ -61,7 +61,7 @@ def _build(trial: Trial, database: Database, kind: str, name: str, definition: s
         database.until(f"{name} is built", create)
         database.wait_for_indexes()
         database.wait_for_keys()
-    if name not in database.definitions():
+    if [name] not in database.rows(f"SHOW {kind} YIELD name"):
         raise Failure(f"{database.name} does not list {name} after its build")
 
 
@@ -220,16 +220,18 @@ def cutover(trial: Trial) -> None:
     with trial.proxy(source, cluster) as proxy, trial.load(proxy), trial.timed():
         for command in ["cutover"] + ["rollback", "cutover"] * (_CUTOVERS - 1):
             intervals[command].append(_exchange_roles(trial, cluster, command))
+            trial.meter.sleep(_AFTER_SWITCH_SECONDS)  # No write counts for two switches.
     for command, found in intervals.items():
-        trial.result[f"{command}_pauses_ms"] = [
-            clients.durations_ms(trial.requests, begin, end, writes=True)[-1]
-            for begin, end in found]
+        held = [clients.overlapping(trial.requests, *interval, writes=True) for interval in found]
+        trial.result[f"{command}_pauses_ms"] = [max(write.seconds for write in writes) * 1e3
+                                                for writes in held]
     check_writes(trial, cluster)
 
 
 def finalize(trial: Trial) -> None:
-    trial.database("source").start()
-    cluster = trial.database("cluster").start()
+    source, cluster = trial.database("source"), trial.database("cluster")
+    source.launch(source.nodes)
+    cluster.start()
     with trial.timed():
         cluster.wait("migrate", "finalize")
         cluster.wait_for_keys()

@@ -107,9 +107,9 @@ class Trial:
         latency = self.result["latency"] = {}
         for kind in ("reads", "writes"):
             for name, (begin, end) in self._intervals.items():
-                if found := clients.durations_ms(self.requests, begin, end, kind == "writes"):
-                    latency[f"{kind}_{name}"] = {"p99_ms": found[len(found) * 99 // 100],
-                                                 "max_ms": found[-1], "requests": len(found)}
+                if found := clients.overlapping(self.requests, begin, end, kind == "writes"):
+                    latency[f"{kind}_{name}"] = {"p99_ms": clients.p99_ms(found),
+                                                 "requests": len(found)}
 
     def conclude(self) -> dict[str, Any]:
         self.meter.sample()
