@@ -6,6 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "sim/scenario/live_plan.h"
+#include "sim/swarm/swarm.h"
+
 namespace graphdb::sim {
 namespace {
 
@@ -43,6 +46,23 @@ TEST(FeaturesTest, ExactlyTheCompatiblePairsAreDrawn) {
       EXPECT_EQ(drawn.contains({a.name, b.name}), Compatible(a, b)) << a.name << "+" << b.name;
     }
   }
+}
+
+TEST(FeaturesTest, AtLeastATwentiethOfTheLiveMigrationsMoveAClusterToMoreShards) {
+  int live = 0;
+  int resharding = 0;
+  for (uint64_t seed = 1; seed <= 30'000; ++seed) {
+    if (absl::string_view(FeaturesOfSeed(seed).front()->name) != "live-migration") continue;
+    const RunOptions options = DrawSwarmOptions(seed);
+    if (!options.migration.has_value()) continue;
+    const MigrationPlan& plan = *options.migration;
+    ++live;
+    if (plan.source_nodes > 1 && LivePlanOf(plan).cluster_nodes > 1 && plan.source_shards > 1 &&
+        plan.shards > plan.source_shards) {
+      ++resharding;
+    }
+  }
+  EXPECT_GT(resharding, live / 20);
 }
 
 }  // namespace

@@ -31,6 +31,15 @@ void DrawLive(uint64_t seed, RunOptions* options) {
   DrawMembers(seed, options);
 }
 
+// A third of the migrations to three nodes come from three nodes with fewer shards.
+void DrawResharding(uint64_t seed, MigrationPlan* plan) {
+  Random rng(StreamSeed(seed, "swarm.resharding", 0));
+  if (LivePlanOf(*plan).cluster_nodes == 1 || !rng.Chance(1, 3)) return;
+  plan->source_nodes = 3;
+  plan->source_shards = 2 + static_cast<uint32_t>(rng.Below(2));
+  plan->shards = plan->source_shards + 1 + static_cast<uint32_t>(rng.Below(2));
+}
+
 void FitPlanToRun(RunOptions* options) {
   options->migration->buggify = false;  // the swarm draws the sites itself
   if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
@@ -57,6 +66,7 @@ RunOptions DrawLiveOptions(uint64_t seed) {
 void DrawLiveMigration(Random& rng, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  DrawResharding(options->seed, &*options->migration);
   FitPlanToRun(options);
   DrawMembers(options->seed, options);
 }
