@@ -267,6 +267,7 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   // Before 8.7, a flush that fails can misorder or delete the results of a concurrent one.
   out.max_background_flushes = 1;
   out.max_background_compactions = static_cast<int>(options.compaction_threads);
+  out.max_subcompactions = options.subcompactions;
   // ADR 0094 relies on these cross-checks, whatever the defaults of a later version are.
   out.paranoid_checks = true;
   out.force_consistency_checks = true;

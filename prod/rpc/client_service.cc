@@ -23,7 +23,7 @@ struct ClientService::Impl {
 
   const Options options;
   LoginGate gate{options.loop, options.requires_login};
-  CallPort port{options.loop->queue(), &gate};
+  CallPort port{options.loop, &gate};
   GraphService graph{&options, &port, &gate};
   HealthService health{&port};
   ReflectionService reflection{&port};

@@ -22,10 +22,11 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// A service on a loop of its own; the handler is the test's.
-class ClientServiceTest : public ::testing::Test {
+// A service on a loop of its own; the handler is the test's. The parameter says whether the loop
+// has network threads.
+class ClientServiceTest : public ::testing::TestWithParam<bool> {
  protected:
-  ClientServiceTest() : ports_(1), loop_(&clock_) {
+  ClientServiceTest() : ports_(1), loop_(&clock_, GetParam()) {
     ClientService::Options options;
     options.listen_address = ports_.address(0);
     options.loop = &loop_;
@@ -76,6 +77,8 @@ class ClientServiceTest : public ::testing::Test {
   std::unique_ptr<v1::GraphService::Stub> stub_;
 };
 
+INSTANTIATE_TEST_SUITE_P(NetworkThreads, ClientServiceTest, ::testing::Bool());
+
 v1::ClientResponse Last() {
   v1::ClientResponse response;
   response.set_last(true);
@@ -88,7 +91,7 @@ v1::ClientRequest QueryRequest() {
   return request;
 }
 
-TEST_F(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
+TEST_P(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     v1::ClientResponse response = Last();
     response.mutable_batch()->add_results()->mutable_node()->set_id(7);
@@ -109,7 +112,7 @@ TEST_F(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
   EXPECT_LE(seen_.timeout_ms(), 5010u);  // gRPC rounds it up to tens of milliseconds
 }
 
-TEST_F(ClientServiceTest, ErrorsCarryReasonAndHint) {
+TEST_P(ClientServiceTest, ErrorsCarryReasonAndHint) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     v1::ClientResponse response = Last();
     *response.mutable_error() =
@@ -128,7 +131,7 @@ TEST_F(ClientServiceTest, ErrorsCarryReasonAndHint) {
   EXPECT_EQ(error->leader_hint(), "10.0.1.11:9000");
 }
 
-TEST_F(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
+TEST_P(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
   constexpr int kResponses = 500;
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     for (int i = 0; i < kResponses; ++i) {
@@ -151,7 +154,7 @@ TEST_F(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
   EXPECT_EQ(reader->Finish().error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
 }
 
-TEST_F(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
+TEST_P(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) { FAIL() << "it reached the node"; };
   v1::ClientRequest large = QueryRequest();
   large.mutable_query()->set_text(std::string(ClientService::kRequestBytesMax + 1, 'x'));
@@ -171,7 +174,7 @@ TEST_F(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
 }
 
 // Who tries a broken write again mustn't take a node that is busy for its outcome.
-TEST_F(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
+TEST_P(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
   std::vector<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
     kept.push_back(std::move(reply));
@@ -200,7 +203,7 @@ TEST_F(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
   all_ended.get_future().wait();
 }
 
-TEST_F(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
+TEST_P(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {};
   grpc::ClientContext context;
   const grpc::Status status = stub_->Query(&context, QueryRequest())->Finish();
@@ -208,7 +211,7 @@ TEST_F(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
   EXPECT_EQ(DecodeErrorDetails(status.error_details())->reason(), v1::OUTCOME_UNKNOWN);
 }
 
-TEST_F(ClientServiceTest, AClientThatWentAwayIsForgotten) {
+TEST_P(ClientServiceTest, AClientThatWentAwayIsForgotten) {
   std::mutex mutex;
   std::vector<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
@@ -231,7 +234,7 @@ TEST_F(ClientServiceTest, AClientThatWentAwayIsForgotten) {
   EXPECT_TRUE(reader->Finish().ok());
 }
 
-TEST_F(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
+TEST_P(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
   constexpr size_t kPiece = 1u << 20;
   constexpr size_t kPieces = 64;
   std::promise<std::optional<size_t>> unread;
@@ -258,7 +261,7 @@ TEST_F(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
 }
 
 // As with a write that waits for a majority when the node is shut down.
-TEST_F(ClientServiceTest, AnUnansweredCallDoesntHoldTheServiceUp) {
+TEST_P(ClientServiceTest, AnUnansweredCallDoesntHoldTheServiceUp) {
   std::promise<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
     kept.set_value(std::move(reply));
@@ -309,7 +312,7 @@ class OneQuestion : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteB
   std::promise<void> done_;
 };
 
-TEST_F(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
+TEST_P(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
   using Response = grpc::health::v1::HealthCheckResponse;
   grpc::ClientContext context;
   const auto watch = grpc::health::v1::Health::NewStub(channel_)->Watch(&context, {});
@@ -327,7 +330,7 @@ TEST_F(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
 }
 
 // Their messages are written by hand: Debian has no compiled form of them.
-TEST_F(ClientServiceTest, HealthAndReflectionAnswer) {
+TEST_P(ClientServiceTest, HealthAndReflectionAnswer) {
   grpc::GenericStub stub(channel_);
   const auto health = [&] {
     grpc::ClientContext context;

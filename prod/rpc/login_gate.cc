@@ -15,6 +15,8 @@ namespace {
 constexpr size_t kTurnBytesMax = ClientService::kRequestBytesMax + (256u << 10);
 // The credit of a connection while no login is required.
 constexpr size_t kOpenStepBytes = 256u << 10;
+// A review waits for at most this many calls, so that other connections cannot put it off for ever.
+constexpr uint64_t kCallsBeforeReviewMax = 1024;
 
 v1::ErrorInfo TooManyBeforeLogin() {
   return MakeError(absl::StatusCode::kUnavailable, v1::UNAVAILABLE_SHARD,
@@ -54,6 +56,7 @@ void LoginGate::Visitor::Enter(LoginGate* gate, const std::function<std::string(
   Connection& connection = ConnectionOf(*meter_);
   for (Visitor* const other : connection.calls) ++other->companions_;
   connection.calls.push_back(this);
+  ++gate->entered_;
   connection.idle_from = meter_->bytes_read();
 }
 
@@ -106,7 +109,22 @@ void LoginGate::Visitor::NoteLogin() {
 }
 
 void LoginGate::OnSpent(std::shared_ptr<ReadMeter> meter) {
-  loop_->Post("client.credit", [this, meter = std::move(meter)] { Review(*meter); });
+  loop_->Post("client.credit", [this, meter = std::move(meter)] {
+    if (!loop_->has_network_threads() || !required()) return Review(*meter);
+    ReviewWhenSettled(meter, entered_ + kCallsBeforeReviewMax);
+  });
+}
+
+// With network threads, the calls in the bytes that have been read reach the gate a few at a time.
+// More credit before they have all been counted would let them pile up inside gRPC.
+// NOLINTNEXTLINE(misc-no-recursion): the callback does not run on the caller's stack.
+void LoginGate::ReviewWhenSettled(std::shared_ptr<ReadMeter> meter, uint64_t entered_max) {
+  // NOLINTNEXTLINE(misc-no-recursion): as above.
+  auto review = [this, meter = std::move(meter), entered_max, before = entered_] {
+    if (entered_ == before || entered_ >= entered_max) return Review(*meter);
+    ReviewWhenSettled(meter, entered_max);
+  };
+  loop_->AfterOperations(NetworkLane::kClients, "client.credit", std::move(review));
 }
 
 // As an event, so that reads whose bytes have already arrived complete first.

@@ -17,7 +17,7 @@
 #include <memory>
 #include <string>
 
-#include "prod/env/event_loop.h"
+#include "prod/rpc/queue_loop.h"
 #include "prod/rpc/read_meter.h"
 #include "proto/client.pb.h"
 
@@ -68,7 +68,7 @@ class LoginGate {
   };
 
   // `required` may be empty, which means never.
-  LoginGate(EventLoop* loop, std::function<bool()> required)
+  LoginGate(QueueLoop* loop, std::function<bool()> required)
       : loop_(loop), required_(std::move(required)) {}
 
   void set_port(int port) { port_ = port; }
@@ -84,11 +84,13 @@ class LoginGate {
   static void RefuseLongReads(Connection& connection, uint64_t bytes_read);
   static void RefuseWaitingCalls(Connection& connection);
   void Review(ReadMeter& meter) const;
+  void ReviewWhenSettled(std::shared_ptr<ReadMeter> meter, uint64_t entered_max);
   void ReviewLater(const std::shared_ptr<ReadMeter>& meter);
 
-  EventLoop* const loop_;
+  QueueLoop* const loop_;
   const std::function<bool()> required_;
   int port_ = 0;
+  uint64_t entered_ = 0;  // calls so far on connections that were limited
 };
 
 }  // namespace graphdb::prod

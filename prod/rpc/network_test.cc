@@ -44,8 +44,9 @@ class TestLog : public env::EventLog {
 // A node's transport on a loop in a thread of its own, echoing into `received`.
 class TestNode {
  public:
-  TestNode(NodeId self, std::vector<GrpcNetworkOptions::Peer> peers, std::string source = "")
-      : loop_(&clock_) {
+  TestNode(NodeId self, std::vector<GrpcNetworkOptions::Peer> peers, std::string source = "",
+           bool network_threads = false)
+      : loop_(&clock_, network_threads) {
     GrpcNetworkOptions options;
     options.self = self;
     options.listen_address = peers[self.value()].address;
@@ -118,12 +119,16 @@ bool Eventually(Condition condition) {
   return false;
 }
 
-TEST(GrpcNetworkTest, AnUrgentMessageOvertakesBulkData) {
+// The parameter says whether the loops have network threads.
+using GrpcNetworkModeTest = ::testing::TestWithParam<bool>;
+INSTANTIATE_TEST_SUITE_P(NetworkThreads, GrpcNetworkModeTest, ::testing::Bool());
+
+TEST_P(GrpcNetworkModeTest, AnUrgentMessageOvertakesBulkData) {
   const ReservedPorts ports(2);
   const std::vector<GrpcNetworkOptions::Peer> peers = {{"a", ports.address(0)},
                                                        {"b", ports.address(1)}};
-  TestNode b(NodeId(1), peers);
-  TestNode a(NodeId(0), peers);
+  TestNode b(NodeId(1), peers, "", GetParam());
+  TestNode a(NodeId(0), peers, "", GetParam());
   ASSERT_TRUE(Eventually([&] { return a.network().counters().connected_peers == 1; }));
   // The second connection may still be coming up in the first rounds.
   constexpr size_t kBulk = 16;
@@ -136,15 +141,15 @@ TEST(GrpcNetworkTest, AnUrgentMessageOvertakesBulkData) {
   EXPECT_TRUE(overtook);
 }
 
-TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {
+TEST_P(GrpcNetworkModeTest, MessagesArriveWholeAndInOrderAndReconnect) {
   const ReservedPorts ports(2);
   const std::vector<GrpcNetworkOptions::Peer> peers = {{"a", ports.address(0)},
                                                        {"b", ports.address(1)}};
-  TestNode a(NodeId(0), peers);
+  TestNode a(NodeId(0), peers, "", GetParam());
   ASSERT_TRUE(a.status().ok()) << a.status();
   const std::string large(env::kNetworkMessageBytesMax, 'x');
   {
-    TestNode b(NodeId(1), peers);
+    TestNode b(NodeId(1), peers, "", GetParam());
     ASSERT_TRUE(b.status().ok()) << b.status();
     ASSERT_TRUE(a.SendUntilReceived(NodeId(1), b, "first"));
     const size_t before = b.received().size();
@@ -159,7 +164,7 @@ TEST(GrpcNetworkTest, MessagesArriveWholeAndInOrderAndReconnect) {
     for (int i = 0; i < 1000; ++i) EXPECT_EQ(received[at + 1 + i], absl::StrCat("0:m", i));
     EXPECT_EQ(a.network().counters().connected_peers, 1u);
   }
-  TestNode again(NodeId(1), peers);
+  TestNode again(NodeId(1), peers, "", GetParam());
   ASSERT_TRUE(again.status().ok()) << again.status();
   EXPECT_TRUE(a.SendUntilReceived(NodeId(1), again, "after"));
   EXPECT_TRUE(absl::StrContains(a.log().text(), "lost the connection to b"));

@@ -96,9 +96,13 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
 
   void ReadNext() {
-    if (!read_.pending() && !closed_ && waiting_bytes_ < GrpcNetwork::kReceivedBytesMax) {
-      stream_.Read(&in_, read_.Arm(shared_from_this()));
-    }
+    if (read_.pending() || closed_ || waiting_bytes_ >= GrpcNetwork::kReceivedBytesMax) return;
+    QueueTag* const tag = read_.Arm(shared_from_this());
+    // Heartbeats must not wait for the lane. Nor must a proof, while its connection uses up the
+    // bytes that a stranger may send.
+    if (urgent_ || !has_key_) return stream_.Read(&in_, tag);
+    service_->options_.loop->StartOperation(NetworkLane::kPeers,
+                                            [this, tag] { stream_.Read(&in_, tag); });
   }
 
   void Read(bool ok) {

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <mutex>
 
-#include "prod/rpc/queue_tag.h"
+#include "prod/rpc/network_threads.h"
 
 namespace graphdb::prod {
 namespace {
@@ -50,6 +50,25 @@ class Waker final : public QueueTag {
   grpc::Alarm alarm_;    // guarded by mutex_
 };
 
+// Passes through the queue behind the completions that are already on it.
+class QueueFence final : public QueueTag {
+ public:
+  explicit QueueFence(EventLoop::Callback passed) : passed_(std::move(passed)) {}
+
+  // The fence owns itself from here on.
+  void Enter(grpc::CompletionQueue* queue) {
+    alarm_.Set(queue, DeadlineOf(Duration()), static_cast<QueueTag*>(this));
+  }
+  void Done(bool) override {
+    const std::unique_ptr<QueueFence> self(this);
+    passed_();
+  }
+
+ private:
+  EventLoop::Callback passed_;
+  grpc::Alarm alarm_;
+};
+
 }  // namespace
 
 struct QueueLoop::Impl {
@@ -57,12 +76,20 @@ struct QueueLoop::Impl {
   const std::unique_ptr<grpc::ServerCompletionQueue> queue = builder.AddCompletionQueue();
   Waker waker;
   SteadyClock::time_point polled;
+  std::optional<NetworkThreads> threads;
 };
 
-QueueLoop::QueueLoop(env::Clock* clock) : EventLoop(clock), impl_(std::make_unique<Impl>()) {}
+QueueLoop::QueueLoop(env::Clock* clock, bool network_threads)
+    : EventLoop(clock), has_network_threads_(network_threads), impl_(std::make_unique<Impl>()) {
+  if (network_threads) impl_->threads.emplace(impl_->queue.get());
+}
 
 QueueLoop::~QueueLoop() {
   DropAll();
+  if (has_network_threads_) {
+    impl_->threads.reset();
+    return;
+  }
   impl_->waker.Close();
   impl_->queue->Shutdown();
   void* tag = nullptr;
@@ -73,9 +100,27 @@ QueueLoop::~QueueLoop() {
 grpc::ServerCompletionQueue* QueueLoop::queue() { return impl_->queue.get(); }
 grpc::ServerBuilder* QueueLoop::builder() { return &impl_->builder; }
 
-void QueueLoop::Wake() { impl_->waker.Ring(impl_->queue.get()); }
+void QueueLoop::HandOver(NetworkLane lane, Callback start) {
+  impl_->threads->Add(lane, std::move(start));
+}
+
+void QueueLoop::AfterOperations(NetworkLane lane, const char* kind, Callback callback) {
+  auto fence = std::make_unique<QueueFence>(
+      [this, kind, callback = std::move(callback)]() mutable { Post(kind, std::move(callback)); });
+  StartOperation(lane,
+                 [this, fence = std::move(fence)]() mutable { fence.release()->Enter(queue()); });
+}
+
+void QueueLoop::Wake() {
+  has_network_threads_ ? impl_->threads->Wake() : impl_->waker.Ring(impl_->queue.get());
+}
 
 void QueueLoop::Poll(std::optional<Duration> wait) {
+  if (has_network_threads_) {
+    return impl_->threads->RunTags(wait, [&] {
+      if (wait != Duration()) NoteAwake();
+    });
+  }
   int empty_calls = SteadyClock::now() - impl_->polled > kLongGap ? kEmptyCallsAfterGap : 1;
   for (int tags = 0; tags < kTagsPerPollMax && empty_calls > 0; wait = Duration()) {
     void* tag = nullptr;

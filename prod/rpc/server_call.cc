@@ -23,7 +23,8 @@ ServerCall::ServerCall(CallPort* port, int method) : port_(port), method_(method
 
 void ServerCall::Wait() {
   context_.AsyncNotifyWhenDone(closed_.Arm(shared_from_this()));
-  port_->RequestAsyncBidiStreaming(method_, &context_, &stream_, port_->queue_, port_->queue_,
+  grpc::ServerCompletionQueue* const queue = port_->loop_->queue();
+  port_->RequestAsyncBidiStreaming(method_, &context_, &stream_, queue, queue,
                                    accepted_.Arm(shared_from_this()));
 }
 
@@ -41,7 +42,8 @@ void ServerCall::Accepted(bool ok) {
 void ServerCall::Read() {
   if (finished_) return;
   BeginRead();
-  stream_.Read(&buffer_, received_.Arm(shared_from_this()));
+  QueueTag* const tag = received_.Arm(shared_from_this());
+  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag] { stream_.Read(&buffer_, tag); });
 }
 
 void ServerCall::Received(bool ok) {
@@ -66,17 +68,26 @@ bool ServerCall::ParseSmall(RawMessage& message, google::protobuf::MessageLite* 
 }
 
 void ServerCall::Write(const google::protobuf::MessageLite& message) {
-  if (!finished_) stream_.Write(Serialize(message), written_.Arm(shared_from_this()));
+  if (finished_) return;
+  QueueTag* const tag = written_.Arm(shared_from_this());
+  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag, bytes = Serialize(message)] {
+    stream_.Write(bytes, tag);
+  });
 }
 
 void ServerCall::WriteLast(const google::protobuf::MessageLite& message) {
   if (!MarkFinished()) return;
-  stream_.WriteAndFinish(Serialize(message), grpc::WriteOptions(), grpc::Status::OK,
-                         written_.Arm(shared_from_this()));
+  QueueTag* const tag = written_.Arm(shared_from_this());
+  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag, bytes = Serialize(message)] {
+    stream_.WriteAndFinish(bytes, grpc::WriteOptions(), grpc::Status::OK, tag);
+  });
 }
 
 void ServerCall::Finish(const grpc::Status& status) {
-  if (MarkFinished()) stream_.Finish(status, written_.Arm(shared_from_this()));
+  if (!MarkFinished()) return;
+  QueueTag* const tag = written_.Arm(shared_from_this());
+  port_->loop_->StartOperation(NetworkLane::kClients,
+                               [this, tag, status] { stream_.Finish(status, tag); });
 }
 
 void ServerCall::Closed(bool) {

@@ -17,6 +17,7 @@
 #include <string>
 
 #include "prod/rpc/login_gate.h"
+#include "prod/rpc/queue_loop.h"
 #include "prod/rpc/queue_tag.h"
 #include "prod/rpc/raw_message.h"
 
@@ -27,7 +28,7 @@ class CallPort final : public grpc::Service {
  public:
   using Stream = grpc::ServerAsyncReaderWriter<grpc::ByteBuffer, grpc::ByteBuffer>;
 
-  CallPort(grpc::ServerCompletionQueue* queue, LoginGate* gate) : queue_(queue), gate_(gate) {}
+  CallPort(QueueLoop* loop, LoginGate* gate) : loop_(loop), gate_(gate) {}
 
   // Returns the method's number. Call this before the port is registered with a server.
   int Add(const std::string& service, const std::string& method);
@@ -37,7 +38,7 @@ class CallPort final : public grpc::Service {
  private:
   friend class ServerCall;
 
-  grpc::ServerCompletionQueue* const queue_;
+  QueueLoop* const loop_;
   LoginGate* const gate_;
   std::list<std::string> paths_;  // gRPC keeps pointers to them
   size_t calls_ = 0;

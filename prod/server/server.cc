@@ -56,7 +56,10 @@ constexpr Duration kLastAnswers = Duration::Milliseconds(500);
 // Members are destroyed from the last to the first: services, node, ports, loop.
 struct Server::Impl {
   explicit Impl(const config::Config& given)
-      : config(given), log(given.node_id, env::LogLevel::kInfo), process(&log), loop(&clock) {}
+      : config(given),
+        log(given.node_id, env::LogLevel::kInfo),
+        process(&log),
+        loop(&clock, given.resources.network_threads) {}
 
   absl::Status OpenStorage();
   absl::Status OpenNetwork();
@@ -134,6 +137,7 @@ absl::Status Server::Impl::OpenStorage() {
   options.block_cache_bytes = config.resources.block_cache_bytes;
   options.write_buffer_bytes = config.resources.write_buffer_bytes;
   options.compaction_threads = config.resources.compaction_threads;
+  options.subcompactions = config.resources.subcompactions;
   options.reports_stalls = true;
   options.queues_large_writes = true;
   options.compacts_when_idle = true;
