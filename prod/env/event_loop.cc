@@ -64,7 +64,9 @@ void EventLoop::Stop() {
 void EventLoop::RunOne(Event event) {
   const Instant begin = clock_->Monotonic();
   event.callback();
-  const int64_t us = (clock_->Monotonic() - begin).nanoseconds() / 1'000;
+  const Duration took = clock_->Monotonic() - begin;
+  busy_ = busy_ + took;
+  const int64_t us = took.nanoseconds() / 1'000;
   if (us > longest_us_.load(std::memory_order_relaxed)) longest_us_.store(us);
   events_.fetch_add(1, std::memory_order_relaxed);
 }

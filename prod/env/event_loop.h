@@ -52,8 +52,9 @@ class EventLoop : public env::Scheduler {
   // After Run: destroys what was not run; later posts are destroyed at once.
   void DropAll();
 
-  // Events run so far and the longest of them; for the metrics.
+  // Events run so far, their total duration and the longest of them; for the metrics.
   uint64_t events() const { return events_.load(std::memory_order_relaxed); }
+  Duration busy() const { return busy_; }  // the loop's thread only
   int64_t longest_event_us() const { return longest_us_.load(std::memory_order_relaxed); }
 
  protected:
@@ -88,6 +89,7 @@ class EventLoop : public env::Scheduler {
   std::vector<Callback> at_end_of_turn_;
   Instant polled_;
   Instant turn_began_;
+  Duration busy_;
 
   std::mutex mutex_;
   std::condition_variable wake_;

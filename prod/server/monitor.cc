@@ -85,6 +85,8 @@ void Monitor::Collect(absl::AnyInvocable<void(Sample)> done) {
   sample.version = in_.version;
   sample.loop_events = in_.loop->events();
   sample.loop_longest_event_us = in_.loop->longest_event_us();
+  sample.loop_busy_seconds = Seconds(in_.loop->busy());
+  sample.loop_cpu_seconds = ThreadCpuSeconds();
   AddNode(*in_.node, &sample);
   in_.add_ports(&sample);
   v1::ClientRequest request;
@@ -240,6 +242,7 @@ std::string Monitor::LastMetricsText() {
     sample = last_;
   }
   sample.resident_bytes = ResidentBytes();
+  sample.cpu_seconds = ProcessCpuSeconds();
   MachineSample machine = in_.look_at_machine();
   const Instant due = started_ + Duration::Milliseconds(tick_due_ms_);
   machine.loop_blocked_seconds = Seconds(std::max(in_.clock->Monotonic() - due, Duration()));

@@ -6,8 +6,21 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <ctime>
 
 namespace graphdb::prod {
+namespace {
+
+double SecondsOnClock(clockid_t clock) {
+  timespec time{};
+  if (clock_gettime(clock, &time) != 0) return 0;
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+}
+
+}  // namespace
+
+double ThreadCpuSeconds() { return SecondsOnClock(CLOCK_THREAD_CPUTIME_ID); }
+double ProcessCpuSeconds() { return SecondsOnClock(CLOCK_PROCESS_CPUTIME_ID); }
 
 uint64_t ResidentBytes() {
   std::FILE* const in = std::fopen("/proc/self/statm", "r");
