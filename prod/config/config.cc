@@ -99,10 +99,15 @@ void ReadHolds(const YamlSection& holds, HoldsConfig* out) {
   holds.Bytes("budget", uint64_t{1} << 10, uint64_t{1} << 50, &out->budget_bytes);
 }
 
-ResourcesConfig ReadResources(const YamlSection& storage, const YamlSection& query) {
+ResourcesConfig ReadResources(const YamlSection& node, const YamlSection& storage,
+                              const YamlSection& query) {
   constexpr uint64_t kMiB = uint64_t{1} << 20;
   constexpr uint64_t kBytesMax = uint64_t{1} << 44;
-  ResourcesConfig out = DefaultResources(ThisMachine());
+  Machine machine = ThisMachine();
+  uint64_t processors = machine.processors;
+  node.Integer("processors", 1, kWorkerThreadsMax, &processors);
+  machine.processors = static_cast<uint32_t>(processors);
+  ResourcesConfig out = DefaultResources(machine);
   storage.Bytes("block_cache", 8 * kMiB, kBytesMax, &out.block_cache_bytes);
   storage.Bytes("node_cache", 0, kBytesMax, &out.node_cache_bytes);
   storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);
@@ -228,7 +233,7 @@ absl::StatusOr<Config> ReadDocument(absl::string_view text, const std::string& f
   ReadHolds(root.Section("holds"), &config.holds);
   ReadOperationsSections(root, &config);
   const YamlSection query = root.Section("query");
-  config.resources = ReadResources(storage, query);
+  config.resources = ReadResources(root.Section("node"), storage, query);
   query.String("import_dir", &config.import_dir);
   config.import_urls = ReadImportUrls(query, &mistakes);
   const YamlSection migration = root.Section("migration");

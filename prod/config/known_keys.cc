@@ -18,7 +18,7 @@ const Sections& NodeSections() {
       {"",
        {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
         "migration", "query", "security", "bolt", "node", "history", "backup", "upgrade", "scrub"}},
-      {"node", {"zone"}},
+      {"node", {"zone", "processors"}},
       {"history", {"retention", "changes_retention"}},
       {"backup", {"key_file", "s3"}},
       {"backup.s3",

@@ -94,6 +94,8 @@ ResourcesConfig DefaultResources(const Machine& machine) {
   resources.read_cache_bytes = Share(machine, 8, 16, 64 << 10);
   resources.worker_threads = std::clamp<uint32_t>(machine.processors, 2, kWorkerThreadsMax);
   resources.compaction_threads = std::clamp<uint32_t>(machine.processors / 2, 1, 8);
+  resources.subcompactions = std::clamp<uint32_t>(machine.processors / 2, 1, 4);
+  resources.network_threads = machine.processors > 2;
   return resources;
 }
 

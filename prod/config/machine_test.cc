@@ -4,6 +4,7 @@
 #include <fstream>
 #include <map>
 #include <string>
+#include <tuple>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -45,27 +46,42 @@ TEST(MachineTest, TheLowestLimitOfAnyAncestorApplies) {
 
 TEST(MachineTest, DefaultsFollowTheMachine) {
   EXPECT_THAT(DefaultResources(kHost),
-              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 16, 1000, 8));
+              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 16, 1000, 8, 4, true));
   EXPECT_THAT(DefaultResources({100 * kMiB, 1}),
-              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 2, 1000, 1));
+              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 2, 1000, 1, 1, false));
+}
+
+TEST(MachineTest, ThreadsFollowTheConfiguredProcessors) {
+  const auto threads = [](int processors) {
+    const absl::StatusOr<Config> config = ParseConfig(
+        "node_id: n\nstorage.data_dir: /d\nnode.processors: " + std::to_string(processors),
+        "c.yaml");
+    const ResourcesConfig resources = config.value().resources;
+    return std::tuple(resources.worker_threads, resources.compaction_threads,
+                      resources.subcompactions, resources.network_threads);
+  };
+  EXPECT_THAT(threads(2), FieldsAre(2, 1, 1, false));
+  EXPECT_THAT(threads(3), FieldsAre(3, 1, 1, true));
+  EXPECT_THAT(threads(8), FieldsAre(8, 4, 4, true));
+  EXPECT_THAT(threads(64), FieldsAre(64, 8, 4, true));
 }
 
 TEST(MachineTest, KeysReplaceTheDefaults) {
   const std::string file = "node_id: n\nstorage.data_dir: /d\n";
   const absl::StatusOr<Config> config =
       ParseConfig(file +
-                      "storage.block_cache: 1GiB\nstorage.write_buffer: 2MiB\n"
+                      "node.processors: 4\nstorage.block_cache: 1GiB\nstorage.write_buffer: 2MiB\n"
                       "storage.node_cache: 0B\nstorage.compaction_threads: 5\n"
                       "query: {memory_budget: 32MiB, read_cache: 0B,"
                       " worker_threads: 3, slow_threshold: 250ms}",
                   "c.yaml");
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 3, 250, 5));
+  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 3, 250, 5, 2, true));
   for (const std::string line :
        {"storage.block_cache: 1MiB", "storage.write_buffer: 1KiB", "query.memory_budget: 1MiB",
         "query.worker_threads: 0", "query.slow_threshold: 250", "query.slow_threshold: 2h",
         "query.slow_threshold: -1ms", "query.slow_threshold: [1s]", "storage.compaction_threads: 0",
-        "storage.compaction_threads: 65"}) {
+        "storage.compaction_threads: 65", "node.processors: 0"}) {
     EXPECT_THAT(std::string(ParseConfig(file + line, "c.yaml").status().message()),
                 HasSubstr(line.substr(0, line.find(':')) + ": got"));
   }

@@ -132,6 +132,11 @@ std::string SampleText(const Sample& sample) {
   out.Gauge("graphdb_loop_longest_event_seconds",
             "Duration of the longest event since the process started",
             static_cast<double>(sample.loop_longest_event_us) / 1e6);
+  out.Counter("graphdb_loop_busy_seconds_total", "Time that the event loop has spent in events",
+              sample.loop_busy_seconds);
+  out.Counter("graphdb_loop_cpu_seconds_total", "Processor time of the event loop's thread",
+              sample.loop_cpu_seconds);
+  out.Counter("process_cpu_seconds_total", "Processor time of all threads", sample.cpu_seconds);
   out.Gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(sample.resident_bytes));
   out.Counter("graphdb_adjacency_cache_hits_total", "Adjacency lists found in the cache",

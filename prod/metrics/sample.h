@@ -23,6 +23,9 @@ struct Sample {
   uint64_t peers_connected = 0;
   uint64_t loop_events = 0;
   int64_t loop_longest_event_us = 0;
+  double loop_busy_seconds = 0;
+  double loop_cpu_seconds = 0;
+  double cpu_seconds = 0;
   uint64_t resident_bytes = 0;
   uint64_t adjacency_hits = 0;
   uint64_t adjacency_misses = 0;

@@ -48,6 +48,7 @@ class RocksKv : public env::KvEngine {
     uint64_t block_cache_bytes = 256 << 20;
     uint64_t write_buffer_bytes = 64 << 20;
     uint32_t compaction_threads = 1;
+    uint32_t subcompactions = 1;  // threads that share a compaction out of level 0, or a manual one
     // If set, Write never waits and the caller must watch Stalled. Otherwise RocksDB delays Write.
     bool reports_stalls = false;
     // If set, the error of a large write is returned by later calls (write_queue.h).

@@ -25,7 +25,10 @@ class Deployment:
         self.processes = [self.source, *self.new.nodes, self.proxy]
         self._relays = {each: Relay(functools.partial(Link, cutter=cutter))
                         for each in self.processes}
-        self.old.more = self.new.more = lambda node: {**settings, **self._bolt_section(node)}
+        # Every round has nodes with and without network threads, whatever the machine.
+        self.old.more = self.new.more = lambda node: {
+            "node": {"processors": 2 if node is self.new.nodes[1] else 8},
+            **settings, **self._bolt_section(node)}
 
     def __enter__(self) -> "Deployment":
         return self

@@ -104,6 +104,12 @@ class LoginsTest(ClusterTest):
             with self.cheap(what, node.pid()):
                 send(address, HTTP2_PREFACE, start, *[frame(9, 0, 1, b"x" * 16384)] * 4000)
 
+    def test_network_threads(self):
+        cluster = self.cluster(size=1)
+        cluster.more = lambda node: {"node": {"processors": 8}}
+        node = self.with_users(cluster)
+        self.check_client_port(node.pid(), node.client, ["crowd"])
+
     def test_a_node_that_does_not_know_its_users_yet(self):
         cluster = self.cluster(shards=1)
         self.with_users(cluster)
