@@ -1,7 +1,6 @@
 #include "core/shard/image_read.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,6 +17,7 @@
 #include "core/storage/element_keys.h"
 #include "core/storage/image/image_page.h"
 #include "core/storage/mvcc.h"
+#include "core/storage/skipping_iterator.h"
 
 namespace graphdb::shard {
 namespace {
@@ -40,28 +40,35 @@ class PageWriter {
 
   PageWriter(const env::KvReader& reader, Timestamp at, std::optional<Interval> changed,
              const ImageLimits& limits)
-      : reader_(reader), at_(at), changed_(changed), limits_(limits) {}
+      : reader_(reader),
+        at_(at),
+        dead_at_(changed.has_value() ? changed->first : at),
+        changed_(changed),
+        limits_(limits) {}
 
   // Returns the key at which the page became full, or an empty string.
   absl::StatusOr<std::string> Add(const KeyRange& range) {
-    const std::unique_ptr<env::KvIterator> it = reader_.Iterate(range.begin, range.end);
-    while (it->Valid()) {
+    storage::SkippingIterator it(reader_, range.begin, range.end, dead_at_);
+    while (it.Valid()) {
       absl::string_view key;
       Timestamp ts;
-      if (!storage::SplitVersionedKey(it->key(), &key, &ts) || !IsWhole(key)) {
+      if (!storage::SplitVersionedKey(it.key(), &key, &ts) || !IsWhole(key)) {
         return absl::DataLossError("a key among the versions is malformed");
       }
       if (full()) return std::string(key);
       ++keys_;
       key_.assign(key.data(), key.size());
-      if (storage::IsElementKey(key_)) {
-        GRAPHDB_RETURN_IF_ERROR(AddElement(*it));
+      if (ts <= dead_at_ && storage::IsTombstone(it.key(), it.value()).value_or(false)) {
+        it.PassDeadKey(ts);
+      } else if (storage::IsElementKey(key_)) {
+        GRAPHDB_RETURN_IF_ERROR(AddElement(it));
+        if (IsAtKey(it)) it.NextKey();
       } else {
         key_.resize(kNodeKeyBytes + 1);  // all incoming relationships of the node
+        Skip(it);
       }
-      Skip(*it);
     }
-    GRAPHDB_RETURN_IF_ERROR(it->status());
+    GRAPHDB_RETURN_IF_ERROR(it.status());
     return std::string();
   }
 
@@ -91,9 +98,13 @@ class PageWriter {
     return Timestamp();
   }
 
+  bool IsAtKey(const env::KvIterator& it) const {
+    return it.Valid() && it.key().substr(0, key_.size()) == key_;
+  }
+
   // Moves behind all keys that begin with key_.
   void Skip(env::KvIterator& it) const {
-    for (size_t step = 0; it.Valid() && it.key().substr(0, key_.size()) == key_; ++step) {
+    for (size_t step = 0; IsAtKey(it); ++step) {
       if (step == kStepsBeforeSeek()) return it.Seek(storage::PrefixRange(key_).end);
       it.Next();
     }
@@ -127,6 +138,7 @@ class PageWriter {
 
   const env::KvReader& reader_;
   const Timestamp at_;
+  const Timestamp dead_at_;  // what is dead then is neither in the image nor a change
   const std::optional<Interval> changed_;
   const ImageLimits limits_;
   std::string key_;

@@ -115,7 +115,10 @@ void NodeTable::Move(Number node, SetNumber set) {
   --Unshare(sets_[block.sets[RowOf(node)]]).nodes;
   ++Unshare(sets_[set]).nodes;
   block.sets[RowOf(node)] = set;
-  block.uniform = false;
+  // A scan skips a block whole once all its nodes have been deleted.
+  const auto is_same = [set](SetNumber other) { return other == set; };
+  block.uniform =
+      is_same(block.sets.back()) && std::all_of(block.sets.begin(), block.sets.end(), is_same);
 }
 
 void NodeTable::UseColumns(SetNumber set, const ColumnNumbers& columns) {
