@@ -95,8 +95,10 @@ class Applier {
   void BeginGarbageQueue();
   // At this read floor there may be something to collect.
   void NoteCollectDue(Timestamp floor);
-  // `creates`: the version is live, and the key had no live version.
-  void NoteClientWrite(absl::string_view key, Timestamp ts, bool creates);
+  // `adds` is as in PutClientWrite.
+  absl::Status NoteClientWrite(absl::string_view key, Timestamp ts, bool tombstone, bool adds);
+  // Whether a walk will find what this version of a unique key hides. If so, it schedules the walk.
+  absl::StatusOr<bool> LeaveToWalk(absl::string_view key);
   // The shard has ceased to vouch for a set of unique keys.
   void NoteObsoleteKeys();
   bool IsObsolete(absl::string_view key) const;
@@ -154,9 +156,11 @@ class Applier {
   storage::SlotSet slots_;
   // An entry commits at most one transaction.
   ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
-  std::vector<size_t> additions_;              // as in DeriveContext
-  std::vector<storage::GarbageItem> garbage_;  // that the entry will queue
+  std::vector<size_t> additions_;                          // as in DeriveContext
+  std::vector<storage::GarbageItem> garbage_;              // that the entry will queue
+  std::optional<std::vector<uint64_t>> sets_being_built_;  // read when first needed
   bool key_write_noted_ = false;
+  bool key_walk_scheduled_ = false;
 };
 
 }  // namespace graphdb::shard

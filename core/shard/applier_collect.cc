@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -33,10 +34,34 @@ bool Applier::IsObsolete(absl::string_view key) const {
   return storage::IsUniqueKey(key) && !VouchesFor(state_.indexes(), GenerationOfKey(key));
 }
 
-void Applier::NoteClientWrite(absl::string_view key, Timestamp ts, bool creates) {
-  if (!HasGarbageQueue()) return NoteCollectDue(ts);
-  if (creates && !IsObsolete(key)) return;
+absl::Status Applier::NoteClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
+                                      bool adds) {
+  if (!HasGarbageQueue()) {
+    NoteCollectDue(ts);
+    return absl::OkStatus();
+  }
+  if (!tombstone && !IsObsolete(key)) {
+    if (adds) return absl::OkStatus();
+    GRAPHDB_ASSIGN_OR_RETURN(const bool left, LeaveToWalk(key));
+    if (left) return absl::OkStatus();
+  }
   if (!GRAPHDB_MUTANT("rule-L5.queues-commits")) garbage_.push_back({std::string(key), ts});
+  return absl::OkStatus();
+}
+
+// A build writes its keys without reading them, and nearly all are new. The exceptions are those
+// of clients and of repeated pages. One walk finds them for less than a seek or an item for each.
+absl::StatusOr<bool> Applier::LeaveToWalk(absl::string_view key) {
+  if (!storage::IsUniqueKey(key)) return false;
+  if (!sets_being_built_.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(sets_being_built_, KeySetsBeingBuilt(reader_, shard_));
+  }
+  if (!absl::c_linear_search(*sets_being_built_, GenerationOfKey(key))) return false;
+  if (!std::exchange(key_walk_scheduled_, true)) {
+    ScheduleWalk(/*elements=*/false, &state_);
+    PutState();
+  }
+  return true;
 }
 
 void Applier::NoteObsoleteKeys() {

@@ -183,7 +183,7 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
                                      absl::string_view value, bool adds) {
   if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
-  NoteClientWrite(key, ts, adds && !tombstone);
+  GRAPHDB_RETURN_IF_ERROR(NoteClientWrite(key, ts, tombstone, adds));
   if (storage::IsUniqueKey(key)) {
     const bool notes = state_.cluster_version() >= kSortedBuildsClusterVersion &&
                        !std::exchange(key_write_noted_, true);

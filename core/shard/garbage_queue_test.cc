@@ -14,6 +14,7 @@
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
 #include "core/shard/testing/machine.h"
+#include "core/shard/unique_keys.h"
 
 namespace graphdb::shard {
 namespace {
@@ -105,6 +106,51 @@ TEST(GarbageQueueTest, CreationsQueueNothingAndStepsFollowTheGarbage) {
   EXPECT_EQ(m.Versions(7), 1u);
   EXPECT_EQ(m.Versions(8), 0u);
   EXPECT_EQ(m.Entries(GarbageRange(kShard)), 0u);
+}
+
+TEST(GarbageQueueTest, BuiltKeysQueueNothingAndAWalkRemovesWhatTheyHide) {
+  QueueShard m;
+  const auto publish = [&m](uint64_t revision, uint64_t complete_from) {
+    v1::ShardCommand command;
+    v1::Schema* const schema = command.mutable_control()->mutable_schema();
+    schema->set_revision(revision);
+    schema->add_key_sets()->set_generation(KeyGeneration(1, 0));
+    schema->mutable_key_sets(0)->set_complete_from(complete_from);
+    m.Run(command);
+  };
+  const std::string key = UniqueKeyOf("value", KeyGeneration(1, 0));
+  v1::TxnPart batch;
+  batch.set_builds_keys(true);
+  batch.add_writes()->set_key(key);
+  batch.mutable_writes(0)->set_value(EncodeHolder(ElementId(3)));
+  publish(1, 0);
+  ASSERT_EQ(m.Commit(9, 10, batch), v1::VERDICT_DONE);
+  m.Drain(15);
+  ASSERT_EQ(m.Prepare(19, batch), v1::VERDICT_DONE);
+  m.Resolve(19, v1::TXN_COMMITTED, 20);
+  EXPECT_EQ(m.Entries(GarbageRange(kShard)), 0u);
+  m.Drain(25);
+  EXPECT_EQ(m.Entries(storage::PrefixRange(key)), 1u);
+  publish(2, 26);
+  ASSERT_EQ(m.Commit(29, 30, batch), v1::VERDICT_DONE);
+  EXPECT_FALSE(m.State().walking);
+  m.Drain(35);
+  EXPECT_EQ(m.Entries(storage::PrefixRange(key)), 1u);
+  EXPECT_TRUE(m.HasVersion(key, 30));
+}
+
+TEST(GarbageQueueTest, ARunWithUniqueKeysSchedulesAWalk) {
+  QueueShard m;
+  m.Import(v1::IMPORT_COPY);
+  v1::ShardCommand command;
+  v1::IngestRun* const run = command.mutable_control()->mutable_ingest_run();
+  run->set_run(1);
+  run->mutable_owner()->set_import_token(1);
+  run->mutable_summary()->set_valid(true);
+  run->mutable_summary()->set_unique_keys(true);
+  ASSERT_FALSE(m.Run(command).control_refused);
+  m.Import(v1::IMPORT_END);
+  EXPECT_TRUE(m.State().walking);
 }
 
 TEST(GarbageQueueTest, RecordsHaveTheirGoldenBytes) {

@@ -231,6 +231,18 @@ absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
   return PutScanMark(schema, mark, state->mutable_indexes());
 }
 
+absl::StatusOr<std::vector<uint64_t>> KeySetsBeingBuilt(const env::KvReader& reader,
+                                                        ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto schema,
+                           GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
+  std::vector<uint64_t> generations;
+  if (!schema.has_value()) return generations;
+  for (const v1::KeySet& set : schema->key_sets()) {
+    if (set.complete_from() == 0 && !set.retired()) generations.push_back(set.generation());
+  }
+  return generations;
+}
+
 absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
                           const v1::ShardStateRecord& state, v1::ShardControlReply* reply) {
   if (state.indexes().schema_revision() != 0) {

@@ -8,6 +8,9 @@
 // Pure functions over a reader and a batch; thread-safe.
 #pragma once
 
+#include <cstdint>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
@@ -40,6 +43,10 @@ bool CloseOutdatedPart(const env::KvBatch& batch, v1::IndexState* state);
 // Returns false if the shard's schema has no such scan (scan_marks.h).
 absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
                                    const v1::ScanMark& mark, v1::ShardStateRecord* state);
+
+// The generations of the sets of unique keys that the shard's schema shows as neither complete nor
+// retired.
+absl::StatusOr<std::vector<uint64_t>> KeySetsBeingBuilt(const env::KvReader& reader, ShardId shard);
 
 // Sets `schema`, `unbuilt`, `unbuilt_percent` and `scan_marks`. The label index has the empty name.
 absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
