@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
 constexpr Duration kBuildRoomPause = Duration::Seconds(2);
+constexpr Duration kCollectorPoll = Duration::Milliseconds(10);
 // An index with no more versions than this is built by one batch, which needs no flush.
 constexpr Threshold kFirstStepVersions{"build-first-versions", 500};
 
@@ -34,16 +35,24 @@ void ShardHost::Build() {
 }
 
 // One step is in the log at a time, and a pause of its length follows it, so that clients keep most
-// of the node.
+// of the node. Nothing is collected while a part is open, so the collector then gets as much time
+// as the part has taken, if it can use it.
 Task<bool> ShardHost::RunBuildSteps() {
   for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
+    const Instant asked = env_.clock.Monotonic();
     std::optional<v1::BuildStep> step = co_await NextBuildStep();
     if (!step.has_value()) break;
+    const bool ends_part = step->has_ingest_part();
     v1::ShardControl control;
     *control.mutable_build_step() = *std::move(step);
     const Instant begun = env_.clock.Monotonic();
     applied = co_await Control(std::move(control));
     (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
+    if (!ends_part) continue;
+    const Instant turn_end = env_.clock.Monotonic() + (env_.clock.Monotonic() - asked);
+    while (leader_.collecting() && env_.clock.Monotonic() < turn_end) {
+      (void)co_await router_.Sleep(kCollectorPoll);
+    }
   }
   co_return true;
 }

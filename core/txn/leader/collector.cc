@@ -28,12 +28,22 @@ bool Collector::IsDue() const {
   if (HasQueue() && state.import.copying() && !GRAPHDB_MUTANT("rule-M1.import-collects-nothing")) {
     return false;
   }
-  if (state.indexes.has_value() && shard::FindOpenPart(*state.indexes) != nullptr &&
-      !GRAPHDB_MUTANT("rule-X1.part-keeps-versions")) {
-    return false;
-  }
-  return state.walking ||
+  return (state.walking && !building_keys_) ||
          (state.collect_due != Timestamp() && state.collect_due <= state.read_floor);
+}
+
+bool Collector::WaitsForPart() const {
+  const shard::ShardStateView& state = replica_.state();
+  return state.indexes.has_value() && shard::FindOpenPart(*state.indexes) != nullptr &&
+         !GRAPHDB_MUTANT("rule-X1.part-keeps-versions");
+}
+
+// If the schema cannot be read, the walk does not wait.
+void Collector::NoteSchema() {
+  const uint64_t revision = replica_.state().schema_revision;
+  if (!replica_.state().walking || std::exchange(schema_revision_, revision) == revision) return;
+  const auto sets = shard::KeySetsBeingBuilt(replica_.engine(), replica_.options().shard);
+  building_keys_ = sets.ok() && !sets->empty();
 }
 
 bool Collector::IsIdle() const {
@@ -41,6 +51,7 @@ bool Collector::IsIdle() const {
 }
 
 void Collector::OnPeriod(bool busy) {
+  NoteSchema();
   // An allowance is saved up only while there is a backlog, and a debt lasts for one period.
   if (!IsDue() || !busy || allowance_ < 0) allowance_ = 0;
   busy_ = busy;
@@ -54,18 +65,19 @@ void Collector::OnApplied(const shard::ApplyResult& result) {
     if (result.collected * 4 >= replica_.options().collect_entries_max) Propose();
     return;
   }
+  NoteSchema();
   if (result.kind == v1::ShardCommand::kCollect) {
     allowance_ -= static_cast<int64_t>(result.collect_cost);
   } else if (result.queued > 0) {
     busy_ = true;
     allowance_ += static_cast<int64_t>(kCollectLead * result.queued);
-    if (proposals_.Contains(proposal_)) queued_during_step_ += result.queued;
+    if (IsWorking()) queued_during_step_ += result.queued;
   }
   Propose();
 }
 
 void Collector::Propose() {
-  if (!IsDue() || proposals_.Contains(proposal_)) return;
+  if (!IsDue() || IsWorking() || WaitsForPart()) return;
   uint64_t entries = replica_.options().collect_entries_max;
   if (HasQueue()) {
     if (busy_ && allowance_ <= 0) return;

@@ -32,6 +32,7 @@ class Retention {
   void OnApplied(const shard::ApplyResult& result);
   // Whether nothing is left to drop or collect.
   bool IsIdle() const;
+  bool IsCollecting() const { return collector_.IsWorking(); }
   void Describe(v1::CollectionStats* stats) const;
 
  private:

@@ -1,13 +1,23 @@
 // The clock of retention against a list of all its samples, and collection under changing leaders.
 #include <cstdint>
+#include <string>
 
 #include "core/shard/cluster_version.h"
+#include "core/shard/index/entries.h"
 #include "core/shard/planted.h"
+#include "core/shard/unique_keys.h"
 #include "core/txn/leader/retention_clock.h"
 #include "core/txn/testing/leader_testing.h"
 
 namespace graphdb::txn {
 namespace {
+
+void SwitchToQueue(Leader& l) {
+  for (uint32_t version = 2; version <= shard::kGarbageQueueClusterVersion; ++version) {
+    l.Step(shard_event::ClusterVersion{version});
+    l.ApplyAll();
+  }
+}
 
 // The timestamp of period p is p.
 TEST(RetentionTest, TheClockStaysSmallAndNeverOverstatesAnAge) {
@@ -31,10 +41,7 @@ TEST(RetentionTest, L5LeadersThatEachLastLessThanTheRetentionCollect) {
     ShardLeaderOptions options = Leader::CollectsSoon();
     options.version_retention_periods = 50;
     Leader l(options);
-    for (uint32_t version = 2; version <= shard::kGarbageQueueClusterVersion; ++version) {
-      l.Step(shard_event::ClusterVersion{version});
-      l.ApplyAll();
-    }
+    SwitchToQueue(l);
     for (uint64_t i = 0; i < 2; ++i) {
       l.Commit(i + 1, 1100 + 10 * i, 1);
       l.AnswerOracle(1105 + 10 * i);
@@ -56,6 +63,63 @@ TEST(RetentionTest, L5LeadersThatEachLastLessThanTheRetentionCollect) {
     EXPECT_EQ(l.Proposals(), proposals) << "an idle shard";
     return collected;
   }));
+}
+
+TEST(RetentionTest, TheAllowanceGrowsWhileAPartIsOpen) {
+  Leader l(Leader::CollectsSoon());
+  SwitchToQueue(l);
+  v1::ShardRequest open;
+  open.mutable_control()->mutable_build_step()->set_open_part(true);
+  l.Request(100, open);
+  l.ApplyAll();
+  constexpr uint64_t kVersions = 20;
+  for (uint64_t i = 0; i < kVersions + 32; ++i) {
+    l.Commit(i + 1, 1100 + 10 * i, i < kVersions ? 1 : i);
+    l.AnswerOracle(1105 + 10 * i);
+    l.ApplyAll();
+    if (i >= kVersions) l.FireTimers();
+    l.ApplyAll();
+  }
+  EXPECT_EQ(l.Versions(1), kVersions);
+  v1::ShardRequest end;
+  v1::IndexPart* const part = end.mutable_control()->mutable_build_step()->mutable_ingest_part();
+  part->set_index(shard::kLabelIndexNumber);
+  part->set_number(1);
+  l.Request(101, end);
+  l.ApplyAll();
+  EXPECT_EQ(l.Versions(1), 1u);
+}
+
+TEST(RetentionTest, TheWalkOfUniqueKeysWaitsForTheEndOfTheirBuild) {
+  Leader l(Leader::CollectsSoon());
+  SwitchToQueue(l);
+  v1::ShardRequest publish;
+  v1::Schema* const schema = publish.mutable_control()->mutable_schema();
+  schema->set_revision(1);
+  schema->add_key_sets()->set_generation(shard::KeyGeneration(1, 0));
+  l.Request(100, publish);
+  l.ApplyAll();
+  std::string key;
+  for (char value = 'a'; key.empty() || storage::SlotOfKey(key) > Slot(15000); ++value) {
+    key = shard::UniqueKeyOf(std::string(1, value), shard::KeyGeneration(1, 0));
+  }
+  for (uint64_t i = 0; i < 2; ++i) {
+    v1::ShardRequest batch = Leader::Writing(1100 + 10 * i, 1, /*prepare=*/false);
+    v1::TxnWrite* const write = batch.mutable_commit()->mutable_part()->mutable_writes(0);
+    write->set_key(key);
+    write->set_value(shard::EncodeHolder(ElementId(3)));
+    l.Request(i + 1, batch);
+    l.AnswerOracle(1105 + 10 * i);
+    l.ApplyAll();
+  }
+  l.LetTimePass();
+  EXPECT_EQ(l.Entries(storage::PrefixRange(key)), 2u);
+  schema->set_revision(2);
+  schema->mutable_key_sets(0)->set_complete_from(1200);
+  l.Request(101, publish);
+  l.ApplyAll();
+  l.LetTimePass();
+  EXPECT_EQ(l.Entries(storage::PrefixRange(key)), 1u);
 }
 
 }  // namespace

@@ -90,6 +90,10 @@ v1::CollectionStats ShardLeader::collection() const {
   return stats;
 }
 
+bool ShardLeader::collecting() const {
+  return leading() && impl_->leadership->retention().IsCollecting();
+}
+
 std::optional<Timestamp> ShardLeader::commit_floor() const {
   if (!leading() || !impl_->leadership->floor().ready()) return std::nullopt;
   return read_floor();

@@ -222,6 +222,7 @@ class ShardLeader {
   std::optional<Timestamp> commit_floor() const;
   LeaderMemory memory() const;
   v1::CollectionStats collection() const;
+  bool collecting() const;  // it leads, and a step of its collector is in the log
 
  private:
   class Impl;
