@@ -81,7 +81,8 @@ absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
   if (!state_.has_indexes()) return absl::OkStatus();
   Origin origin = Origin::kClient;
   if (kind == Body::kControl) {
-    const bool keeps_counts = state_.indexes().counted() && ExtendsCopy(state_, *batch_);
+    const bool keeps_counts =
+        CountsStream(state_) || (state_.indexes().counted() && ExtendsCopy(state_, *batch_));
     origin = keeps_counts ? Origin::kDelta : Origin::kCopy;
   }
   if (kind == Body::kCollect) origin = Origin::kCollector;

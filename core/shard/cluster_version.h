@@ -48,8 +48,8 @@ inline constexpr uint32_t kTurnsClusterVersion = 10;
 inline constexpr uint32_t kRunsClusterVersion = 10;
 // Collects garbage through a queue, stores the clock of retention, and lets session marks expire.
 inline constexpr uint32_t kGarbageQueueClusterVersion = 10;
-// Lets an import that extends a copy keep the counts and the unique keys, and a member stage Raft
-// snapshots compressed.
+// Lets an import that extends a copy keep the counts and the unique keys, the follower of a live
+// migration keep counts, and a member stage Raft snapshots compressed.
 inline constexpr uint32_t kDeltaClusterVersion = 10;
 // Adds sorted imports and the bulk load of rows.
 inline constexpr uint32_t kSortedImportClusterVersion = 10;

@@ -27,6 +27,13 @@ uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
   return live.role().mode() == v1::LIVE_FENCED ? live.serves_to() : live.collect_below();
 }
 
+// An abandoned follower removes versions behind its digest, with which the counts are compared.
+bool CountsStream(const v1::ShardStateRecord& state) {
+  const v1::LiveShard& live = state.live();
+  return state.cluster_version() >= kDeltaClusterVersion && live.through() != 0 &&
+         Follows(live.role(), live.role().stream());
+}
+
 bool MayTake(const v1::TakeHold& take, const v1::ShardStateRecord& state) {
   if (take.follows_stream() == 0 || state.cluster_version() < kIntegrityClusterVersion) {
     return ServesClients(state) || !take.hold().keeps_changes();

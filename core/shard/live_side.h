@@ -37,6 +37,9 @@ inline bool HasStream(const v1::ShardStateRecord& state) {
 inline bool Follows(const v1::LiveRole& role, uint64_t stream) {
   return role.mode() == v1::LIVE_FOLLOWER && role.stream() == stream && !role.abandoned();
 }
+// Whether this is a follower whose backfill has ended, and whose counts follow the stream (rule
+// X12).
+bool CountsStream(const v1::ShardStateRecord& state);
 
 // A follower logs the versions that it copies for no hold but that of the feed.
 bool MayTake(const v1::TakeHold& take, const v1::ShardStateRecord& state);

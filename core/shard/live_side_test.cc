@@ -3,6 +3,7 @@
 #include "core/shard/live_side.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "core/graph/codec.h"
 #include "core/shard/change_log.h"
 #include "core/shard/control_reply.h"
+#include "core/shard/index/counts.h"
 #include "core/shard/planted.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/testing/machine.h"
@@ -448,6 +450,45 @@ TEST(LiveFeedTest, LargeDeletedValuesAreDividedAmongRecords) {
   side.TakeFeedHold(1);
   side.Apply(tombstones);
   EXPECT_EQ(side.Logged(), 2);
+}
+
+// Versions of 12 nodes arrive out of order, while the follower counts and after it has finished.
+TEST(LiveStreamTest, AFollowerCountsAfterItsBackfillAndKeepsTheCounts) {
+  Side side;
+  v1::ShardCommand version;
+  version.mutable_cluster_version()->set_version(kDeltaClusterVersion);
+  side.Run(version);
+  v1::ShardControl step;
+  step.mutable_build_step()->set_timestamp(1);
+  step.mutable_build_step()->set_entries_max(1);
+  for (int i = 0; i < 10 && side.State().needs_build_step; ++i) side.Control(step);
+  side.Set(Role(v1::LIVE_FOLLOWER, 1, 1));
+  std::map<uint64_t, std::map<uint64_t, std::string>> labels;  // by node and timestamp
+  for (uint64_t node = 1; node <= 12; ++node) {
+    side.Apply(Packed(node, 5));
+    labels[node][5] = "A";
+  }
+  EXPECT_FALSE(side.State().needs_build_step);
+  side.Apply("", 7);
+  for (uint64_t round = 0; round < 60; ++round) {
+    if (round < 20) side.Control(step);
+    const uint64_t node = 1 + round * 5 % 12;
+    const uint64_t ts = 10 + round * 37 % 61;
+    const char* const kinds[] = {"A", "B", "", "B", ""};
+    side.Apply(Packed(node, ts, labels[node][ts] = kinds[round % 5]));
+  }
+  CountMap expected;
+  for (const auto& [node, versions] : labels) {
+    const std::string& label = versions.rbegin()->second;
+    if (label.empty()) continue;
+    ++expected[{Counted::kNodes, ""}];
+    ++expected[{Counted::kNodes, label}];
+  }
+  CountMap stored;
+  EXPECT_TRUE(AddEstimates(side.engine(), kShard, &stored).ok());
+  EXPECT_EQ(stored, expected);
+  side.Set(Role(v1::LIVE_PRIMARY, 2, 2, 80));
+  EXPECT_FALSE(side.State().needs_build_step);
 }
 
 TEST(LiveFeedTest, AFollowerKnowsThatItHasStoredVersionsBeforeVersion10) {

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/cluster_version.h"
+#include "core/shard/garbage_queue.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
@@ -79,7 +80,7 @@ absl::StatusOr<bool> RunTarget::Ingest(const v1::IngestRun& run) {
   *state_->mutable_runs()->mutable_owner() = run.owner();
   state_->mutable_runs()->set_last(run.run());
   // The collector removes unique keys that no constraint comes to use.
-  if (summary.unique_keys()) state_->set_collect_due(1);
+  if (summary.unique_keys()) ScheduleWalk(/*elements=*/false, state_);
   if (run.owner().stream() != 0) AddToFollower(summary);
   if (!state_->has_indexes()) return true;
   state_->mutable_indexes()->clear_key_generations();  // the nodes may lack their keys (rule X7)

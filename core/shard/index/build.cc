@@ -37,9 +37,10 @@ bool Serves(const v1::ShardIndex& index, const v1::IndexDefinition& definition) 
 
 bool IsUnbuilt(const v1::ShardIndex& index) { return !index.built(); }
 
-// Copied versions would void the counts again.
+// Other copied versions would void the counts again.
 bool NeedsCounts(const v1::ShardStateRecord& state) {
-  return !state.indexes().counted() && ServesClients(state) && !state.import().copying();
+  return !state.indexes().counted() && (ServesClients(state) || CountsStream(state)) &&
+         !state.import().copying();
 }
 
 // An empty cursor is the end of the shard.

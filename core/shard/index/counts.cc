@@ -188,8 +188,15 @@ absl::Status CountImportedVersions(const env::KvReader& reader, ShardId shard,
     }
   }
   CountMap deltas;
+  CountMap uncovered;  // of keys that the totals of full-text indexes do not include yet
   for (const auto& [key, changes] : elements) {
-    GRAPHDB_RETURN_IF_ERROR(CountVersionChanges(reader, state, key, changes, &deltas));
+    const bool covered = state.counted() || key < state.count_cursor();
+    if (!covered && !state.keeps_element_counts()) continue;
+    GRAPHDB_RETURN_IF_ERROR(
+        CountVersionChanges(reader, state, key, changes, covered ? &deltas : &uncovered));
+  }
+  for (const auto& [name, delta] : uncovered) {
+    if (name.first != Counted::kText) deltas[name] += delta;
   }
   return AddToStoredCounts(reader, shard, deltas, batch);
 }

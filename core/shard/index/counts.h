@@ -38,7 +38,7 @@ absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const
                                env::KvBatch* batch);
 // For a shard that has no counts yet.
 void PutCounts(ShardId shard, const CountMap& counts, env::KvBatch* batch);
-// Adjusts complete counts for the versions that `batch` adds or removes, in any order and at any
+// Adjusts the counts for the versions that `batch` adds or removes, in any order and at any
 // timestamp (rule X12). `reader` does not show the batch.
 absl::Status CountImportedVersions(const env::KvReader& reader, ShardId shard,
                                    const v1::IndexState& state, env::KvBatch* batch);

@@ -18,7 +18,7 @@ namespace graphdb::shard {
 enum class Origin : uint8_t {
   kClient,     // one transaction's writes, each the newest version of its key
   kCopy,       // versions that are added or removed in any order, which voids the counts
-  kDelta,      // likewise, but complete counts follow them
+  kDelta,      // likewise, but the counts follow them
   kCollector,  // removes versions that no read can see
 };
 

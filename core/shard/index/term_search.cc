@@ -134,7 +134,10 @@ absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
   GRAPHDB_ASSIGN_OR_RETURN(text::TermSelector selector, SelectorOf(search.terms()));
   PostingsPage page(context, std::move(selector), PositionOfCursor(search.from()));
   char mode = search.from().empty() ? kByElement : search.from()[0];
-  if (search.from().empty() && index != nullptr && !ReceivesCopies(context.state)) {
+  // The journal lacks the versions that this side received as the follower of a migration.
+  const bool has_totals =
+      !ReceivesCopies(context.state) && context.ts.value() >= context.state.live().serves_from();
+  if (search.from().empty() && index != nullptr && has_totals) {
     GRAPHDB_ASSIGN_OR_RETURN(
         page.postings.totals,
         TextTotalsAt(context.reader, context.shard, context.state.indexes(), *index, context.ts));
