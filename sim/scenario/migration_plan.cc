@@ -25,8 +25,8 @@ constexpr absl::string_view kTransferNames[] = {"snapshot", "restore", "import",
                                                 "live"};
 constexpr absl::string_view kFileNames[] = {"default", "chained", "full"};
 constexpr const char* kFaultNames[kPlannedFaultKinds] = {
-    "power",      "kill",  "partition", "deaf",      "slow-disk", "pause",    "fail-sync",
-    "fail-write", "lossy", "rare-path", "mid-write", "mid-flush", "full-disk"};
+    "power",      "kill",  "partition", "deaf",      "slow-disk", "pause",     "fail-sync",
+    "fail-write", "lossy", "rare-path", "mid-write", "mid-flush", "full-disk", "upgrade"};
 constexpr size_t kItemsMax = 1000;
 constexpr uint32_t kTimeMsMax = 600'000;
 
@@ -280,6 +280,12 @@ void AddFault(const PlannedFault& fault, uint32_t nodes, FaultPlan* out) {
     case Kind::kFullDisk:
       begin.kind = FaultKind::kFullDisk;
       break;
+    case Kind::kUpgrade:
+      for (uint32_t n = 0; n < nodes; ++n) {
+        out->push_back(ActionAt(fault.at_ms + fault.for_ms * n / nodes, FaultKind::kUpgrade,
+                                NodeId((node.value() + n) % nodes)));
+      }
+      return;
     case Kind::kLossy: {
       begin.kind = FaultKind::kNetwork;
       FaultAction quiet = ActionAt(end_ms, FaultKind::kNetwork, node);

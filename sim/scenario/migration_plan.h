@@ -40,6 +40,7 @@ struct PlannedFault {
     kMidWrite,  // a power cut during a write to the log
     kMidFlush,  // a power cut during a flush of the engine
     kFullDisk,
+    kUpgrade,  // of all nodes in turn, beginning with this one
   };
   Kind kind = Kind::kPowerCut;
   uint32_t node = 0;  // from 0; modulo the nodes there are
@@ -48,7 +49,9 @@ struct PlannedFault {
 
   friend bool operator==(const PlannedFault&, const PlannedFault&) = default;
 };
-inline constexpr int kPlannedFaultKinds = 13;
+inline constexpr int kPlannedFaultKinds = 14;
+// The first kinds, which fit any run. An upgrade needs a cluster at an earlier version.
+inline constexpr int kDrawnFaultKinds = 13;
 const char* PlannedFaultName(PlannedFault::Kind kind);
 
 struct MigrationPlan {

@@ -286,6 +286,8 @@ constexpr Feature kFeatures[] = {
          Procedure("drill-scrub", 45, 130, 3'000, "drill.damage", &SetDrill<Drill::kScrub>)),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
+    With(kOldVersion, 0, Migration("import-upgrade", 15, 380, &DrawImportInUpgrade)),
+    With(kOldVersion, 0, Migration("backfill-upgrade", 15, 440, &DrawBackfillInUpgrade)),
 
     // The first three judge latencies, which any other feature would disturb.
     Alone("pace", 8, 138, &DrawPace),

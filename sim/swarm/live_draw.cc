@@ -62,7 +62,7 @@ LiveStep DrawNodeFault(Dice dice) {
   LiveStep step = Do(Action::kFault);
   step.who = OneOf(dice, {Who::kSource, Who::kLeader, Who::kLeader, Who::kLeader, Who::kOther,
                           Who::kSource, Who::kCluster});
-  const auto any = static_cast<Kind>(dice(kPlannedFaultKinds));
+  const auto any = static_cast<Kind>(dice(kDrawnFaultKinds));
   step.fault =
       OneOf(dice, {Kind::kPowerCut, Kind::kKill, Kind::kPause, Kind::kPartition, any, any});
   return step;

@@ -50,7 +50,7 @@ std::vector<PlannedFault> Faults(Dice dice, uint32_t nodes, uint32_t count_max,
   std::vector<PlannedFault> faults;
   for (uint32_t i = 0; i < count_max; ++i) {
     const bool on = OneIn(dice, 2);
-    const uint32_t kind = dice(kPlannedFaultKinds);
+    const uint32_t kind = dice(kDrawnFaultKinds);
     PlannedFault fault;
     fault.kind = nodes == 1 ? kOnOneNode[kind % std::size(kOnOneNode)] : static_cast<Kind>(kind);
     fault.node = dice(kClusterNodes) % nodes;

@@ -1,4 +1,8 @@
 // The swarm's migration runs: a drawn plan, with sizes and limits at their extremes.
+#include <algorithm>
+#include <vector>
+
+#include "core/shard/cluster_version.h"
 #include "sim/scenario/combinations.h"
 #include "sim/scenario/live_plan.h"
 #include "sim/swarm/live_draw.h"
@@ -18,11 +22,46 @@ void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) DrawTuning(seed, options);
 }
 
+uint32_t DrawMs(Random& rng, int64_t low, int64_t high) {
+  return static_cast<uint32_t>(rng.Between(low, high));
+}
+
+// Inserts steps around the first `start` of a live plan. A drawn plan always has one.
+void SurroundStart(const std::vector<LiveStep>& before, const std::vector<LiveStep>& after,
+                   MigrationPlan* plan) {
+  LivePlan live = LivePlanOf(*plan);
+  auto at =
+      std::find(live.steps.begin(), live.steps.end(), LiveStep{.action = LiveStep::Action::kStart});
+  at = live.steps.insert(at + 1, after.begin(), after.end());
+  live.steps.insert(at - 1, before.begin(), before.end());
+  plan->live = LivePlanText(live);
+}
+
+// The other faults of a plan are seldom a full disk, and seldom meet the short time of a copy.
+void DrawFullDiskInCopy(Random& rng, MigrationPlan* plan) {
+  constexpr auto kFull = PlannedFault::Kind::kFullDisk;
+  const uint32_t for_ms = DrawMs(rng, 100, 1'200);
+  if (plan->transfer == MigrationPlan::Transfer::kLive) {
+    const LiveStep full{.action = LiveStep::Action::kFault,
+                        .fault = kFull,
+                        .who = rng.Chance(1, 2) ? LiveStep::Who::kLeader : LiveStep::Who::kOther,
+                        .at_ms = DrawMs(rng, 0, 150),
+                        .for_ms = for_ms};
+    SurroundStart({}, {full}, plan);
+  } else if (plan->transfer == MigrationPlan::Transfer::kImport || plan->repair) {
+    plan->import_faults.push_back(
+        {kFull, static_cast<uint32_t>(rng.Below(3)), DrawMs(rng, 0, 200), for_ms});
+  }
+}
+
 // Imports and backfills use sorted runs, which are often so small that a fault meets one.
 void DrawRuns(RunOptions* options) {
   Random rng(StreamSeed(options->seed, "swarm.runs", 0));
   options->knobs.sends_runs = rng.Chance(2, 3);
-  if (!options->knobs.sends_runs || rng.Chance(1, 3)) return;
+  if (!options->knobs.sends_runs) return;
+  Random disks(StreamSeed(options->seed, "swarm.runs.full_disk", 0));
+  if (disks.Chance(1, 4)) DrawFullDiskInCopy(disks, &*options->migration);
+  if (rng.Chance(1, 3)) return;
   options->knobs.thresholds["run-bytes"] = uint64_t{256} << rng.Between(1, 4);
   options->knobs.thresholds["run-piece-bytes"] = uint64_t{64} << rng.Between(1, 4);
 }
@@ -54,6 +93,14 @@ void FitPlanToRun(RunOptions* options) {
   *options = WithoutIgnoredOptions(*options);
 }
 
+// The old database stays at this version.
+void BeginBeforeRuns(Random& rng, RunOptions* options) {
+  options->version = shard::kRunsClusterVersion - 1;
+  options->supervisor_delay = Milliseconds(rng, 50, 200);
+  FitPlanToRun(options);
+  options->knobs.sends_runs = true;
+}
+
 }  // namespace
 
 RunOptions DrawLiveOptions(uint64_t seed) {
@@ -78,6 +125,38 @@ void DrawStandardMigration(Random& rng, RunOptions* options) {
       draw, [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   options->migration->restore_derives = StreamSeed(options->seed, "migration.derives", 0) % 4 != 0;
   FitPlanToRun(options);
+}
+
+void DrawImportInUpgrade(Random& rng, RunOptions* options) {
+  MigrationPlan& plan = options->migration.emplace(DrawMigrationPlan(
+      {.type2 = true, .damage_one_in = 4},
+      [&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); }));
+  const bool before = rng.Chance(1, 2);
+  const PlannedFault upgrade{PlannedFault::Kind::kUpgrade, static_cast<uint32_t>(rng.Below(3)),
+                             DrawMs(rng, 0, before ? 3'000 : 200), DrawMs(rng, 30, 900)};
+  (before ? plan.forming : plan.import_faults).push_back(upgrade);
+  if (plan.transfer == MigrationPlan::Transfer::kRestore || rng.Chance(1, 2)) {
+    plan.transfer = MigrationPlan::Transfer::kImport;
+  }
+  // A repair replaces the graph, so it is sorted even if the first import was too early for that.
+  plan.repair = plan.repair || rng.Chance(1, 2);
+  BeginBeforeRuns(rng, options);
+}
+
+// The backfill is throttled at first, so that it often begins with log entries and ends with runs.
+void DrawBackfillInUpgrade(Random& rng, RunOptions* options) {
+  using Action = LiveStep::Action;
+  options->migration =
+      DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  BeginBeforeRuns(rng, options);
+  const LiveStep upgrade{.action = Action::kFault,
+                         .fault = PlannedFault::Kind::kUpgrade,
+                         .who = LiveStep::Who::kOther,
+                         .for_ms = DrawMs(rng, 30, 900)};
+  const LiveStep wait{.action = Action::kWait, .for_ms = DrawMs(rng, 1'500, 3'500)};
+  if (rng.Chance(1, 3)) return SurroundStart({upgrade, wait}, {}, &*options->migration);
+  SurroundStart({{.action = Action::kThrottle, .number = 5}},
+                {upgrade, wait, {.action = Action::kThrottle}}, &*options->migration);
 }
 
 }  // namespace graphdb::sim
