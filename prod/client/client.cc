@@ -105,6 +105,12 @@ Client::Client(ClientOptions options, Transport* transport)
   GRAPHDB_CHECK(!addresses_.empty()) << "a client needs an address";
 }
 
+std::unique_ptr<Client> Client::NewSession() const {
+  ClientOptions options = options_;
+  options.on_long_wait = nullptr;
+  return std::make_unique<Client>(std::move(options), transport_);
+}
+
 Instant Client::Now() const {
   if (options_.sleep != nullptr) return Instant() + slept_;
   return Instant::FromNanoseconds(std::chrono::duration_cast<std::chrono::nanoseconds>(

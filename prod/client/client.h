@@ -94,6 +94,8 @@ class Client {
 
   // `transport` outlives the client and may be shared by several.
   Client(ClientOptions options, Transport* transport);
+  // Another session with the same options and transport, for another thread. It reports no waits.
+  std::unique_ptr<Client> NewSession() const;
 
   // `read_only`: a statement that writes is refused (READ_ONLY).
   absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters,

@@ -38,7 +38,9 @@ using Progress = Task<absl::StatusOr<v1::ImportProgress>>;
 constexpr int kStepsMax = 32;
 // Leaves the oracle room above any imported timestamp.
 constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
-constexpr size_t kRowsNameBytesMax = 1024;  // import.name_bytes_max
+constexpr size_t kRowsNameBytesMax = 1024;                     // import.name_bytes_max
+constexpr Duration kEarlierBatchWait = Duration::Seconds(10);  // import.earlier_batch_wait
+constexpr Duration kEarlierBatchPoll = Duration::Milliseconds(10);
 
 absl::Status ContendedError() {
   return absl::AbortedError("other requests keep changing the state of the import");
@@ -343,7 +345,23 @@ Progress Begin(control::JobRef job) {
   co_return ContendedError();
 }
 
-// Processes that load the same rows share a run, so another one may have stored the batch.
+// Returns the state when the batches before the job's are recorded, or it is no use waiting longer.
+State AwaitEarlierBatches(control::JobRef job, uint64_t token) {
+  const control::Context& context = job->context;
+  const Instant end = context.env.clock.Monotonic() + kEarlierBatchWait;
+  for (;;) {  // ends after kEarlierBatchWait
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+    if (copy.token() != token || copy.phase() != v1::COPY_RUNNING ||
+        copy.versions_done() >= job->request.import().batch().versions_before() ||
+        context.env.clock.Monotonic() >= end) {
+      co_return copy;
+    }
+    (void)co_await context.router.Sleep(kEarlierBatchPoll);
+  }
+}
+
+// Batches are stored in any order, and recorded in order. Processes that load the same rows share a
+// run, so another one may have stored the batch.
 Progress SortedBatch(control::JobRef job) {
   const v1::ImportBatch& batch = job->request.import().batch();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(job->context));
@@ -359,6 +377,11 @@ Progress SortedBatch(control::JobRef job) {
     }
     if (copy.phase() != v1::COPY_RUNNING) co_return ImportReplacedError();
     if (step == 0) GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreSortedBatch(job, copy));
+    if (copy.versions_done() < batch.versions_before()) {
+      if (step > 0) co_return ProgressOf(copy, false);  // the client sends the batch again
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await AwaitEarlierBatches(job, token));
+      continue;
+    }
     copy.set_versions_done(batch.versions_done());
     copy.set_records_done(batch.records_done());
     GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Store(job->context, copy));

@@ -99,11 +99,6 @@ Task<absl::Status> StoreSortedBatch(control::JobRef job, v1::CopyState copy) {
   if (!copy.sorted() || !batch.elements().empty()) {
     co_return absl::InvalidArgumentError("only a sorted import takes pages, and no elements");
   }
-  if (batch.versions_before() > copy.versions_done()) {
-    co_return absl::InvalidArgumentError(
-        absl::StrCat("the batch begins after ", batch.versions_before(),
-                     " versions, but the cluster has only ", copy.versions_done()));
-  }
   if (job->context.router.map().empty()) {
     co_return absl::UnavailableError("this node does not know the shard map yet");
   }

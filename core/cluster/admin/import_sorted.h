@@ -10,7 +10,7 @@
 
 namespace graphdb::cluster::admin {
 
-// Stores the pages of the job's request. kInvalidArgument if they are malformed or leave a gap.
+// Stores the pages of the job's request. kInvalidArgument if they are malformed.
 Task<absl::Status> StoreSortedBatch(control::JobRef job, v1::CopyState copy);
 
 }  // namespace graphdb::cluster::admin

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -142,6 +143,39 @@ TEST_F(RowLoadTest, ResumesAfterAnyBatch) {
   }
   EXPECT_EQ(stored_, expected_);
   EXPECT_EQ(steps_.back(), v1::ImportRequest::kFinish);
+}
+
+// The cluster records a batch only after those before it, and gets each second one first.
+TEST(VersionUploadTest, ABatchThatOvertookAnotherIsSentAgain) {
+  uint64_t recorded = 0;
+  int early = 0;
+  const AdminCall call = [&](const v1::AdminRequest& request) {
+    const v1::ImportBatch& batch = request.import().batch();
+    early += batch.versions_before() > recorded ? 1 : 0;
+    if (batch.versions_before() == recorded) recorded = batch.versions_done();
+    v1::AdminResponse response;
+    response.mutable_import()->set_versions_done(recorded);
+    return response;
+  };
+  int started = 0;
+  const Background background = [&](std::function<void()> work) -> std::function<void()> {
+    if (++started % 2 == 1) return work;
+    work();
+    return [] {};
+  };
+  VersionUpload upload(call, 1,
+                       {.background = background,
+                        .second_call = call,
+                        .first_batch_versions = 2,
+                        .batch_versions_max = 2},
+                       {});
+  for (uint64_t id = 1; id <= 12; ++id) {
+    EXPECT_TRUE(
+        upload.Add({.key = storage::NodeKey(ElementId(id)), .ts = Timestamp(1), .value = ""}).ok());
+  }
+  EXPECT_TRUE(upload.Flush().ok());
+  EXPECT_EQ(recorded, 12U);
+  EXPECT_EQ(early, 3);
 }
 
 TEST_F(RowLoadTest, ALoadThatCannotContinueIsRemoved) {

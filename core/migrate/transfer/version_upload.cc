@@ -17,11 +17,13 @@ constexpr size_t kPackingBytesMax = 21;
 
 VersionUpload::VersionUpload(AdminCall call, uint64_t run, SortOptions options,
                              const v1::ImportProgress& begun)
-    : call_(std::move(call)),
-      run_(run),
+    : run_(run),
       options_(std::move(options)),
       stored_before_(begun.versions_done()),
-      batch_versions_max_(options_.first_batch_versions) {}
+      batch_versions_max_(options_.first_batch_versions) {
+  lanes_.push_back({std::move(call)});
+  if (options_.second_call != nullptr) lanes_.push_back({options_.second_call});
+}
 
 absl::Status VersionUpload::Add(const storage::VersionView& version) {
   const uint64_t elements = storage::IsElementKey(version.key) ? 1 : 0;
@@ -52,29 +54,46 @@ absl::Status VersionUpload::Add(const storage::VersionView& version) {
 
 absl::Status VersionUpload::Send() {
   if (batch_.pages().empty()) return absl::OkStatus();
-  GRAPHDB_RETURN_IF_ERROR(Await());
+  Lane* const lane = &lanes_[next_lane_];
+  Collect(lane);
+  if (!error_.ok()) return Await();
+  next_lane_ = (next_lane_ + 1) % lanes_.size();
   batch_.set_versions_done(versions_);
   batch_.set_records_done(records_);
-  sending_.set_run(run_);
-  *sending_.mutable_batch() = std::exchange(batch_, {});
+  lane->request.set_run(run_);
+  *lane->request.mutable_batch() = std::exchange(batch_, {});
   batch_bytes_ = 0;
   // A version has more than one byte, so this bound only keeps the number from overflowing.
   batch_versions_max_ = std::min<uint64_t>(
       {4 * batch_versions_max_, options_.batch_versions_max, options_.batch_bytes});
-  const auto send = [this] { answer_ = CallImport(call_, std::exchange(sending_, {})); };
+  const auto send = [lane] { lane->answer = CallImport(lane->call, lane->request); };
   if (options_.background != nullptr) {
-    wait_ = options_.background(send);
+    lane->wait = options_.background(send);
     return absl::OkStatus();
   }
-  wait_ = send;
+  lane->wait = send;
   return Await();
 }
 
+void VersionUpload::Collect(Lane* lane) {
+  if (lane->wait == nullptr) return;
+  std::exchange(lane->wait, nullptr)();
+  if (!error_.ok()) return;
+  const auto is_unrecorded = [lane] {
+    return lane->answer.ok() &&
+           lane->answer->versions_done() < lane->request.batch().versions_done();
+  };
+  // The cluster has given up waiting for the batch before this one.
+  if (is_unrecorded()) lane->answer = CallImport(lane->call, lane->request);
+  error_ = is_unrecorded() ? absl::DataLossError("the cluster lacks a batch that it had confirmed")
+                           : lane->answer.status();
+  if (error_.ok() && options_.on_progress != nullptr) {
+    options_.on_progress(lane->answer->records_done());
+  }
+}
+
 absl::Status VersionUpload::Await() {
-  if (wait_ == nullptr) return error_;
-  std::exchange(wait_, nullptr)();
-  error_ = answer_.status();
-  if (error_.ok() && options_.on_progress != nullptr) options_.on_progress(answer_->records_done());
+  for (size_t i = 0; i < lanes_.size(); ++i) Collect(&lanes_[(next_lane_ + i) % lanes_.size()]);
   return error_;
 }
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/migrate/transfer/admin_call.h"
@@ -27,6 +28,9 @@ struct SortOptions {
   SorterFactory new_sorter = nullptr;
   // If set, a batch is sent while the next one is filled.
   Background background = nullptr;
+  // If set as well, it takes every other batch, so that the cluster works on two at a time. It must
+  // be usable while the first call is.
+  AdminCall second_call = nullptr;
   // If set, it is told how many elements the cluster has.
   std::function<void(uint64_t records)> on_progress = nullptr;
   uint64_t first_batch_versions = 4096;
@@ -57,9 +61,18 @@ class VersionUpload {
   const absl::Status& error() const { return error_; }
 
  private:
-  absl::Status Send();
+  // A request belongs to the background while `wait` is set.
+  struct Lane {
+    AdminCall call;
+    v1::ImportRequest request = {};
+    absl::StatusOr<v1::ImportProgress> answer = v1::ImportProgress();
+    std::function<void()> wait = nullptr;
+  };
 
-  const AdminCall call_;
+  absl::Status Send();
+  // Requires that the earlier requests have been collected.
+  void Collect(Lane* lane);
+
   const uint64_t run_;
   const SortOptions options_;
   const uint64_t stored_before_;  // versions
@@ -72,10 +85,8 @@ class VersionUpload {
   size_t batch_bytes_ = 0;
   uint64_t batch_versions_max_;
 
-  // These two belong to the background while `wait_` is set.
-  v1::ImportRequest sending_;
-  absl::StatusOr<v1::ImportProgress> answer_;
-  std::function<void()> wait_;
+  std::vector<Lane> lanes_;
+  size_t next_lane_ = 0;  // it has the oldest request
   absl::Status error_;
 };
 

@@ -223,7 +223,7 @@ ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method)
     }
   }
   if (method != ImportMethod::kBatches && CheckScratchDirectory().ok()) {
-    options.sort = ScratchSortOptions();
+    options.sort = ScratchSortOptions(*client);
   }
   std::optional<migrate::Importer> importer(std::in_place, admin, options);
   absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &*importer);

@@ -116,7 +116,7 @@ migrate::RowLoadResult BulkLoad(const BulkLoadJob& job) {
   const absl::StatusOr<v1::LoadTarget> target = AwaitTurn(call, identity);
   if (const auto result = Obstacle(target)) return *result;
 
-  migrate::SortOptions options = ScratchSortOptions();
+  migrate::SortOptions options = ScratchSortOptions(*job.client);
   options.on_progress = job.on_progress;
   migrate::RowLoad load(call, identity, target->constraints(), std::move(options));
   absl::Status sorted = CheckScratchDirectory();

@@ -1,6 +1,7 @@
 #include "prod/cli/csv_import/import_method.h"
 
 #include <future>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -16,11 +17,14 @@ absl::StatusOr<ImportMethod> ParseImportMethod(const std::string& text) {
       absl::StrCat("--method: got '", text, "', expected auto, sorted or batches"));
 }
 
-migrate::SortOptions ScratchSortOptions() {
+migrate::SortOptions ScratchSortOptions(const client::Client& client) {
   migrate::SortOptions options;
   options.new_sorter = NewScratchSorter;
   options.background = [](std::function<void()> work) {
     return [done = std::async(std::launch::async, std::move(work)).share()] { done.wait(); };
+  };
+  options.second_call = [second = std::shared_ptr(client.NewSession())](v1::AdminRequest request) {
+    return second->Admin(std::move(request));
   };
   return options;
 }

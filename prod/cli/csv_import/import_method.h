@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/migrate/transfer/version_upload.h"
+#include "prod/client/client.h"
 
 namespace graphdb::cli {
 
@@ -17,6 +18,7 @@ enum class ImportMethod : uint8_t {
 
 absl::StatusOr<ImportMethod> ParseImportMethod(const std::string& text);
 
-migrate::SortOptions ScratchSortOptions();
+// Every other batch is sent in a second session of `client`, whose transport outlives the result.
+migrate::SortOptions ScratchSortOptions(const client::Client& client);
 
 }  // namespace graphdb::cli
