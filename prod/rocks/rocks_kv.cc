@@ -35,6 +35,7 @@
 #include "prod/rocks/rocks_common.h"
 #include "prod/rocks/stall_watch.h"
 #include "prod/rocks/table_load.h"
+#include "prod/rocks/tag_partitioner.h"
 #include "prod/rocks/write_queue.h"
 
 namespace graphdb::prod {
@@ -261,6 +262,7 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.write_buffer_size = options.write_buffer_bytes;
   out.max_write_buffer_number = kWriteBuffersMax;
   out.level_compaction_dynamic_level_bytes = true;
+  out.sst_partitioner_factory = NewTagPartitionerFactory();
   out.compression = rocksdb::kLZ4Compression;
   out.bottommost_compression = rocksdb::kZSTD;
   // One thread writes at a time.

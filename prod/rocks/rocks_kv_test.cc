@@ -21,6 +21,7 @@
 #include "absl/strings/escaping.h"
 #include "core/env/random.h"
 #include "prod/env/thread_priority.h"
+#include "prod/rocks/tag_partitioner.h"
 
 namespace graphdb::prod {
 namespace {
@@ -356,6 +357,21 @@ TEST_F(RocksKvTest, AnIngestedLoadReplacesOlderValuesAndSurvivesARestart) {
   EXPECT_EQ(*kv_->Get("a"), "new");
   EXPECT_EQ(*kv_->Get("m"), "between");
   EXPECT_EQ(*kv_->Get("z"), "new");
+}
+
+TEST(TagPartitionerTest, CutsOnlyBetweenTagsOfTheGraph) {
+  const auto partitioner = NewTagPartitionerFactory()->CreatePartitioner({});
+  const auto cuts = [&](const std::string& before, const std::string& after) {
+    const rocksdb::Slice first(before);
+    const rocksdb::Slice second(after);
+    const bool cut = partitioner->ShouldPartition({first, second, 0}) == rocksdb::kRequired;
+    EXPECT_NE(partitioner->CanDoTrivialMove(first, second), cut);
+    return cut;
+  };
+  const std::string graph(2, '\0');
+  EXPECT_TRUE(cuts(graph + "Mz", graph + "Na"));
+  EXPECT_FALSE(cuts(graph + "Na", graph + "Nz"));
+  EXPECT_FALSE(cuts("", "other"));
 }
 
 TEST_F(RocksKvTest, ReadsSeeWritesThatAreStillQueued) {
