@@ -99,45 +99,43 @@ bool ReadHead(ByteReader* in, Tag* tag) {
 }
 
 // Direction, type, far end and id, after the node.
-bool ReadEdgeRest(ByteReader* in, LogicalKey* out) {
+bool ReadEdgeRest(ByteReader* in, LogicalKey* out, absl::string_view* type) {
   uint8_t direction = 0;
   uint16_t type_size = 0;
-  absl::string_view type;
   uint64_t other = 0;
   uint64_t relationship = 0;
   if (!in->Fixed8(&direction) || direction > kIn) return false;
-  if (!in->Big16(&type_size) || !in->Raw(type_size, &type)) return false;
+  if (!in->Big16(&type_size) || !in->Raw(type_size, type)) return false;
   if (!in->Big64(&other) || !in->Big64(&relationship)) return false;
   out->outgoing = direction == kOut;
-  out->type.assign(type.data(), type.size());
   out->other = ElementId(other);
   out->relationship = RelationshipId(relationship);
   return true;
 }
 
-// A logical key at the front of `in`.
-absl::StatusOr<LogicalKey> ReadLogicalKey(absl::string_view key, ByteReader* in) {
-  LogicalKey out;
-  if (!ReadHead(in, &out.tag)) return NotAKey(key, "no graph id and tag");
-  if (!IsOneOf(out.tag, kLogicalTags)) return NotAKey(key, "not the tag of an element");
+// Reads a logical key at the front of `in`, and returns null or what is wrong with it. The type of
+// an edge is left as a view, because most callers only check the key.
+const char* ReadLogicalKey(ByteReader* in, LogicalKey* out, absl::string_view* type) {
+  if (!ReadHead(in, &out->tag)) return "no graph id and tag";
+  if (!IsOneOf(out->tag, kLogicalTags)) return "not the tag of an element";
   uint16_t slot = 0;
   uint64_t id = 0;
-  if (!in->Big16(&slot)) return NotAKey(key, "no slot");
-  if (!in->Big64(&id)) return NotAKey(key, "no id");
-  out.slot = Slot(slot);
-  if (out.slot != SlotOfRaw(id)) return NotAKey(key, "the slot isn't the id's");
-  if (out.tag == Tag::kRelationship) {
-    out.relationship = RelationshipId(id);
-    return out;
+  if (!in->Big16(&slot)) return "no slot";
+  if (!in->Big64(&id)) return "no id";
+  out->slot = Slot(slot);
+  if (out->slot != SlotOfRaw(id)) return "the slot isn't the id's";
+  if (out->tag == Tag::kRelationship) {
+    out->relationship = RelationshipId(id);
+    return nullptr;
   }
-  if (out.tag == Tag::kUniqueKey) {
-    out.value.high = id;
-    if (in->Big64(&out.value.low) && in->Big64(&out.generation)) return out;
-    return NotAKey(key, "a unique key is cut short");
+  if (out->tag == Tag::kUniqueKey) {
+    out->value.high = id;
+    const bool whole = in->Big64(&out->value.low) && in->Big64(&out->generation);
+    return whole ? nullptr : "a unique key is cut short";
   }
-  out.node = ElementId(id);
-  if (out.tag == Tag::kEdge && !ReadEdgeRest(in, &out)) return NotAKey(key, "an edge cut short");
-  return out;
+  out->node = ElementId(id);
+  if (out->tag == Tag::kEdge && !ReadEdgeRest(in, out, type)) return "an edge cut short";
+  return nullptr;
 }
 
 std::string DescribeLogical(const LogicalKey& key) {
@@ -252,14 +250,19 @@ std::string LogicalKey::Encode() const {
 
 absl::StatusOr<LogicalKey> ParseLogicalKey(absl::string_view key) {
   ByteReader in(key);
-  GRAPHDB_ASSIGN_OR_RETURN(LogicalKey out, ReadLogicalKey(key, &in));
+  LogicalKey out;
+  absl::string_view type;
+  if (const char* const why = ReadLogicalKey(&in, &out, &type)) return NotAKey(key, why);
   if (!in.empty()) return NotAKey(key, "bytes after the key");
+  if (!type.empty()) out.type.assign(type.data(), type.size());
   return out;
 }
 
 absl::StatusOr<size_t> LogicalKeyLength(absl::string_view key) {
   ByteReader in(key);
-  GRAPHDB_ASSIGN_OR_RETURN(const LogicalKey out, ReadLogicalKey(key, &in));
+  LogicalKey out;
+  absl::string_view type;
+  if (const char* const why = ReadLogicalKey(&in, &out, &type)) return NotAKey(key, why);
   return key.size() - in.rest().size();
 }
 
