@@ -13,7 +13,6 @@
 #include "core/shard/import_target.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
-#include "core/shard/live_digest.h"
 #include "core/shard/run_target.h"
 #include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
@@ -39,6 +38,19 @@ env::KvBatch::Op EngineEntryOf(const storage::VersionView& version) {
           storage::VersionValue(version.value)};
 }
 
+absl::StatusOr<bool> HasKeysFrom(const env::KvReader& reader,
+                                 const std::vector<storage::KeyRange>& ranges,
+                                 const std::string& key) {
+  for (const storage::KeyRange& range : ranges) {
+    if (range.end <= key) continue;
+    const std::unique_ptr<env::KvIterator> it =
+        reader.Iterate(std::max(range.begin, key), range.end);
+    if (it->Valid()) return true;
+    GRAPHDB_RETURN_IF_ERROR(it->status());
+  }
+  return false;
+}
+
 }  // namespace
 
 RunLoader::RunLoader(env::KvEngine& engine, ShardId shard, v1::ShardStateRecord state,
@@ -49,7 +61,8 @@ RunLoader::RunLoader(env::KvEngine& engine, ShardId shard, v1::ShardStateRecord 
       snapshot_(engine.Snapshot()),
       entries_(engine.NewSorter(kRunSortBytes)),
       load_(engine.NewLoad()),
-      indexes_edges_(shard::HasRelationshipIndex(state_.indexes())) {
+      indexes_edges_(shard::HasRelationshipIndex(state_.indexes())),
+      digester_(engine, &digest_) {
   std::vector<storage::SlotRange> spans;
   for (const v1::SlotRange& span : state_.slots()) {
     spans.push_back(
@@ -60,13 +73,18 @@ RunLoader::RunLoader(env::KvEngine& engine, ShardId shard, v1::ShardStateRecord 
 
 absl::Status RunLoader::Step() {
   if (phase_ == Phase::kEntries) return WriteEntries();
-  if (phase_ != Phase::kCheck) return WritePiece();
-  absl::Status checked = piece_ < run_.pieces() ? CheckPiece() : EndCheck();
+  if (phase_ == Phase::kRest) return WritePiece();
+  absl::Status checked = phase_ == Phase::kBegin ? Begin() : absl::OkStatus();
+  if (checked.ok()) checked = piece_ < run_.pieces() ? CheckPiece() : EndCheck();
   stored_.reset();
   if (!absl::IsInvalidArgument(checked)) return checked;
   summary_.Clear();
   phase_ = Phase::kDone;
   return absl::OkStatus();
+}
+
+void RunLoader::DropSnapshotIfUnneeded() {
+  if (is_beyond_stored_ || phase_ > Phase::kCheck) snapshot_.reset();
 }
 
 PreparedLoad RunLoader::Take() {
@@ -79,12 +97,36 @@ bool RunLoader::IsOutdated(const storage::VersionView& version) const {
   return run_.owner().stream() == 0 && version.ts.value() <= state_.import().visible_through();
 }
 
+absl::Status RunLoader::Begin() {
+  phase_ = Phase::kCheck;
+  uint32_t crc = 0;
+  for (uint32_t number = 0; number < run_.pieces(); ++number) {
+    GRAPHDB_ASSIGN_OR_RETURN(std::optional<std::string> piece,
+                             shard::ReadStagedPiece(*snapshot_, shard_, run_.run(), number));
+    if (!piece.has_value()) return BadRun();
+    crc = Crc32c(*piece, crc);
+    pieces_.push_back(*std::move(piece));
+  }
+  if (crc != run_.crc32c()) return BadRun();
+  if (state_.indexes().counted()) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const bool has_versions,
+                           HasKeysFrom(*snapshot_, shard::VersionRanges(slots_), ""));
+  summary_.set_first_versions(!has_versions);
+  return absl::OkStatus();
+}
+
+absl::Status RunLoader::LookBeyondFirstKey() {
+  std::vector<storage::KeyRange> ranges = shard::VersionRanges(slots_);
+  for (const storage::SlotRange& span : slots_.ranges()) {
+    ranges.push_back(storage::LogicalRange(storage::Tag::kUniqueKey, span));
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool has_later, HasKeysFrom(*snapshot_, ranges, last_key_));
+  is_beyond_stored_ = !has_later;
+  return absl::OkStatus();
+}
+
 absl::Status RunLoader::CheckPiece() {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> piece,
-                           shard::ReadStagedPiece(*snapshot_, shard_, run_.run(), piece_++));
-  if (!piece.has_value()) return BadRun();
-  crc_ = Crc32c(*piece, crc_);
-  const std::optional<std::string> versions = DecompressPiece(*piece);
+  const std::optional<std::string> versions = DecompressPiece(pieces_[piece_++]);
   if (!versions.has_value()) return BadRun();
   return storage::ForEachVersion(
       *versions, [this](const storage::VersionView& version) { return CheckVersion(version); });
@@ -94,22 +136,23 @@ absl::Status RunLoader::CheckVersion(const storage::VersionView& version) {
   if (version.tombstone || version.key <= last_key_ || !shard::OwnsKey(slots_, version.key)) {
     return BadRun();
   }
-  if (run_.owner().stream() == 0) {
-    GRAPHDB_RETURN_IF_ERROR(shard::CheckKey(version.key));
-  } else if (storage::IsUniqueKey(version.key)) {
-    return BadRun();
-  }
+  if (run_.owner().stream() != 0 && storage::IsUniqueKey(version.key)) return BadRun();
   if (stored_ != nullptr && storage::TagOfKey(version.key) != storage::TagOfKey(last_key_)) {
     stored_.reset();
   }
+  const bool is_first = last_key_.empty();
   last_key_.assign(version.key.data(), version.key.size());
+  if (is_first) GRAPHDB_RETURN_IF_ERROR(LookBeyondFirstKey());
   if (IsOutdated(version)) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const bool stored, IsStored(version));
-  if (stored && !GRAPHDB_MUTANT("rule-L8.skips-stored")) return absl::OkStatus();
-  return BadRunIfUndecodable(AddToSummary(version));
+  if (!stored || GRAPHDB_MUTANT("rule-L8.skips-stored")) {
+    GRAPHDB_RETURN_IF_ERROR(BadRunIfUndecodable(AddToSummary(version)));
+  }
+  return WriteUnlessDeferred(version);
 }
 
 absl::StatusOr<bool> RunLoader::IsStored(const storage::VersionView& version) {
+  if (is_beyond_stored_) return false;
   if (stored_ == nullptr) {
     stored_ = snapshot_->Iterate(version.key, shard::AllKeysOf(storage::TagOfKey(version.key)).end);
   }
@@ -131,9 +174,7 @@ absl::Status RunLoader::AddToSummary(const storage::VersionView& version) {
     summary_.set_unique_keys(true);
     return absl::OkStatus();
   }
-  if (run_.owner().stream() != 0) {
-    shard::LiveDigest(*snapshot_, summary_.mutable_digest()).NoteOnlyVersion(version);
-  }
+  if (run_.owner().stream() != 0) digester_.NoteOnlyVersion(version);
   if (!storage::IsElementKey(version.key)) return absl::OkStatus();
   GRAPHDB_RETURN_IF_ERROR(
       shard::CountElement(state_.indexes(), version.key, version.value, 1, &counts_));
@@ -144,6 +185,7 @@ absl::Status RunLoader::AddToSummary(const storage::VersionView& version) {
   const env::KvBatch::Op entry = EngineEntryOf(version);
   absl::Status added;
   const auto add = [&](const std::string& key, absl::string_view value) {
+    has_entries_ = true;
     if (added.ok()) added = entries_->Add(key, value);
   };
   GRAPHDB_RETURN_IF_ERROR(
@@ -152,50 +194,49 @@ absl::Status RunLoader::AddToSummary(const storage::VersionView& version) {
 }
 
 absl::Status RunLoader::EndCheck() {
-  if (last_key_.empty() || crc_ != run_.crc32c()) return BadRun();
-  bool first_versions = !state_.indexes().counted();
-  for (const storage::KeyRange& range : shard::VersionRanges(slots_)) {
-    if (!first_versions) break;
-    const std::unique_ptr<env::KvIterator> it = snapshot_->Iterate(range.begin, range.end);
-    first_versions = !it->Valid();
-    GRAPHDB_RETURN_IF_ERROR(it->status());
-  }
-  summary_.set_first_versions(first_versions);
+  if (last_key_.empty()) return BadRun();
   for (const auto& [name, added] : counts_) {
     v1::RunSummary::AddedCount* const count = summary_.add_counts();
     count->set_kind(static_cast<uint32_t>(name.first));
     count->set_name(name.second);
     count->set_added(added);
   }
-  summary_.mutable_digest()->set_cursor(storage::PrefixRange(last_key_).end);
+  digest_.set_cursor(storage::PrefixRange(last_key_).end);
+  *summary_.mutable_digest() = digest_;
   summary_.set_valid(true);
-  phase_ = Phase::kEdges;
-  piece_ = 0;
+  phase_ = Phase::kEntries;
+  piece_ = deferred_piece_.value_or(run_.pieces());
   return entries_->Finish();
 }
 
-// Index entries sort between edges and nodes, so the piece in which the edges end is read twice.
+// Index entries sort between the edges and the nodes, and only edges and nodes have any.
+absl::Status RunLoader::WriteUnlessDeferred(const storage::VersionView& version) {
+  if (deferred_piece_.has_value()) return absl::OkStatus();
+  const storage::Tag tag = storage::TagOfKey(version.key);
+  if (tag == storage::Tag::kEdge || (tag != storage::Tag::kNode && !has_entries_)) {
+    return WriteVersion(version);
+  }
+  deferred_piece_ = piece_ - 1;
+  return absl::OkStatus();
+}
+
+absl::Status RunLoader::WriteVersion(const storage::VersionView& version) {
+  const env::KvBatch::Op entry = EngineEntryOf(version);
+  return Write(entry.key, entry.value);
+}
+
 absl::Status RunLoader::WritePiece() {
-  const bool wants_edges = phase_ == Phase::kEdges;
   if (piece_ == run_.pieces()) {
-    phase_ = wants_edges ? Phase::kEntries : Phase::kDone;
+    phase_ = Phase::kDone;
     return load_->EndRun();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> piece,
-                           shard::ReadStagedPiece(*snapshot_, shard_, run_.run(), piece_));
-  const std::optional<std::string> versions = DecompressPiece(piece.value_or(""));
+  const std::optional<std::string> versions = DecompressPiece(pieces_[piece_++]);
   if (!versions.has_value())
     return absl::DataLossError("storage.data_dir: a staged run is damaged");
-  GRAPHDB_RETURN_IF_ERROR(
-      storage::ForEachVersion(*versions, [&](const storage::VersionView& version) {
-        const bool is_edge = storage::TagOfKey(version.key) == storage::Tag::kEdge;
-        if (wants_edges && !is_edge) phase_ = Phase::kEntries;
-        if (is_edge != wants_edges || IsOutdated(version)) return absl::OkStatus();
-        const env::KvBatch::Op entry = EngineEntryOf(version);
-        return Write(entry.key, entry.value);
-      }));
-  if (phase_ != Phase::kEntries) ++piece_;
-  return absl::OkStatus();
+  return storage::ForEachVersion(*versions, [this](const storage::VersionView& version) {
+    const bool is_edge = storage::TagOfKey(version.key) == storage::Tag::kEdge;
+    return is_edge || IsOutdated(version) ? absl::OkStatus() : WriteVersion(version);
+  });
 }
 
 absl::Status RunLoader::WriteEntries() {

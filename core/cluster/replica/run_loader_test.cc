@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -185,7 +186,10 @@ class RunFollower final : StandingEnv, QuietMachine {
   }
   Task<absl::StatusOr<PreparedLoad>> PrepareLoad(const raft::Entry&) override {
     RunLoader loader(engine_, kRunShard, State(), run_);
-    while (!loader.done()) GRAPHDB_CO_RETURN_IF_ERROR(loader.Step());
+    while (!loader.done()) {
+      GRAPHDB_CO_RETURN_IF_ERROR(loader.Step());
+      loader.DropSnapshotIfUnneeded();
+    }
     co_return loader.Take();
   }
 
@@ -243,6 +247,21 @@ TEST(RunTest, LeavesWhatLogEntriesWould) {
   };
   EXPECT_TRUE(HoldsAndIsGuarded("rule-L8.run-entries", rule));
   EXPECT_TRUE(HoldsAndIsGuarded("rule-L8.run-counts", rule));
+}
+
+TEST(RunTest, RunsOfOneTagMayArriveInAnyOrder) {
+  std::vector<size_t> tags = {0, 1, 2};
+  const size_t bounds[] = {0, 10, 16, 21};
+  do {
+    RunFollower follower;
+    for (const size_t tag : tags) {
+      const size_t middle = bounds[tag] + 2;
+      ASSERT_TRUE(follower.Stage(
+          {VersionsBetween(bounds[tag], middle), VersionsBetween(middle, bounds[tag + 1])}));
+      ASSERT_TRUE(follower.Ingest());
+    }
+    EXPECT_TRUE(HoldsTheGraph(follower));
+  } while (std::next_permutation(tags.begin(), tags.end()));
 }
 
 TEST(RunTest, ANewSenderMayRepeatVersions) {

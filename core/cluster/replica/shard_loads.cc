@@ -84,6 +84,7 @@ Task<absl::StatusOr<PreparedLoad>> ShardHost::LoadRun(v1::IngestRun run) {
     auto step = env::OnWorker(env_.workers, env::Workers::Lane::kBackground, "run.load",
                               [loader = run_loader_.get()] { return loader->Step(); });
     status = co_await step;
+    run_loader_->DropSnapshotIfUnneeded();
   }
   const std::unique_ptr<RunLoader> loader = std::move(run_loader_);
   if (!status.ok()) co_return status;
