@@ -54,8 +54,8 @@ VersionSorter::VersionSorter(const SorterFactory& new_sorter) {
 size_t VersionSorter::PartOf(absl::string_view key) {
   const size_t share = storage::SlotOfKey(key).value() * kPartsPerTag / kSlotCount;
   const storage::Tag tag = storage::TagOfKey(key);
-  if (tag == storage::Tag::kNode) return share;
-  return (tag == storage::Tag::kEdge ? 1 : 2) * kPartsPerTag + share;
+  if (tag == storage::Tag::kEdge) return share;
+  return (tag == storage::Tag::kNode ? 2 : 1) * kPartsPerTag + share;
 }
 
 absl::Status VersionSorter::Add(const SortEntries& entries) {

@@ -49,8 +49,9 @@ class VersionSorter {
   absl::Status Add(const SortEntries& entries);
   // Ends the input.
   absl::Status Finish();
-  // Visits the nodes, then the edges, then the records by id, each in the order of their keys.
-  // Call it once, after Finish.
+  // Visits the edges, then the records by id, then the nodes, each in the order of their keys.
+  // The label index lies between the records that every run changes, so compactions rewrite it
+  // throughout the rest of an import. That is why the nodes are last. Call it once, after Finish.
   absl::Status Drain(Visit visit);
 
  private:

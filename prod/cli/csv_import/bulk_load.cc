@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <deque>
 #include <future>
 #include <thread>
@@ -21,6 +22,7 @@ using LoadOutcome = migrate::RowLoadResult::Outcome;
 
 // One thread reads the files, and cannot keep more than these busy.
 constexpr unsigned kEncodingThreadsMax = 8;
+constexpr size_t kRowArenaBytes = 16u << 10;
 constexpr std::chrono::milliseconds kOtherLoadPoll{250};
 constexpr std::chrono::seconds kOtherLoadIdleMax{30};  // import.other_load_idle_max
 
@@ -71,8 +73,11 @@ absl::StatusOr<migrate::EncodedRows> EncodeBatch(const RowBatch& batch, uint64_t
                                                  const migrate::RowEncoder& encoder) {
   migrate::EncodedRows encoded;
   encoded.file = batch.file;
-  google::protobuf::Arena arena;
+  // Each row reuses this block, which stays in the processor's cache.
+  alignas(std::max_align_t) char block[kRowArenaBytes];
+  google::protobuf::Arena arena(block, sizeof(block));
   for (size_t i = 0; i < batch.rows.size(); ++i) {
+    arena.Reset();
     auto* const op = google::protobuf::Arena::CreateMessage<v1::ElementOp>(&arena);
     GRAPHDB_RETURN_IF_ERROR(batch.Convert(i, first_id, op));
     GRAPHDB_RETURN_IF_ERROR(

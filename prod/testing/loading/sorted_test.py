@@ -52,7 +52,7 @@ class SortedImportTest(unittest.TestCase):
         return output
 
     def interrupt(self, cluster: Cluster) -> None:
-        """Kills the import at its first line of progress, when the relationships are missing."""
+        """Kills the import at its first line of progress, when the nodes are missing."""
         with subprocess.Popen([self.programs.cli, *cluster.flags, "--address", cluster.addresses(),
                                *self.command], env={**os.environ, **cluster.env},
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as cli:
