@@ -12,6 +12,12 @@ namespace {
 
 constexpr Duration kStallPoll = Duration::Milliseconds(10);
 
+// False if the range cannot be read.
+bool IsEmpty(const env::KvReader& reader, const storage::KeyRange& range) {
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(range.begin, range.end);
+  return !it->Valid() && it->status().ok();
+}
+
 }  // namespace
 
 SnapshotInstall::SnapshotInstall(env::Env& env, ShardId group, StagedSnapshot staged,
@@ -37,9 +43,7 @@ void SnapshotInstall::Start() {
   }
   env::KvBatch batch;
   batch.Delete(AppliedRecordKey(group_));
-  if (!GRAPHDB_MUTANT("rule-L6.clear")) {
-    for (const storage::KeyRange& range : ranges_) batch.DeleteRange(range.begin, range.end);
-  }
+  if (!GRAPHDB_MUTANT("rule-L6.clear")) ClearRanges(&batch);
   const absl::Status status = env_.kv.Write(group_, applied_.index, std::move(batch));
   if (!status.ok()) {
     Finish(status);
@@ -51,6 +55,20 @@ void SnapshotInstall::Start() {
   }
   // With nothing left to read, Step writes the applied record and flushes.
   Spawn(Load(), [this](const absl::Status& loaded) { loaded.ok() ? Step() : Finish(loaded); });
+}
+
+// The engine rewrites a load that lies above a range deletion, together with the shards beside it.
+// A new replica therefore leaves its empty ranges alone. Another one does not look for them,
+// because a seek may have to pass any number of its deleted keys.
+void SnapshotInstall::ClearRanges(env::KvBatch* batch) const {
+  bool is_new = false;
+  if (load_ != nullptr) {
+    const auto applied = env_.kv.Get(AppliedRecordKey(group_));
+    is_new = applied.ok() && !applied->has_value();
+  }
+  for (const storage::KeyRange& range : ranges_) {
+    if (!is_new || !IsEmpty(env_.kv, range)) batch->DeleteRange(range.begin, range.end);
+  }
 }
 
 Completion<absl::Status> SnapshotInstall::Flush() {

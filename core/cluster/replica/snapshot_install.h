@@ -39,6 +39,7 @@ class SnapshotInstall {
   const StagedSnapshot& staged() const { return staged_; }
 
  private:
+  void ClearRanges(env::KvBatch* batch) const;
   void Step();
   // Adds the pairs of one read, or of one frame.
   absl::Status FillBatch(env::KvBatch* batch);
