@@ -73,7 +73,45 @@ uint32_t Big32At(const uint8_t* p) {
   return uint32_t{p[0]} << 24 | uint32_t{p[1]} << 16 | uint32_t{p[2]} << 8 | uint32_t{p[3]};
 }
 
+// Unrolling turns the shift of the eight variables into a renaming. `w` holds the last sixteen
+// words of the message schedule.
+__attribute__((always_inline)) inline void PortableBlock(const uint8_t* block,
+                                                         std::array<uint32_t, 8>* state) {
+  uint32_t w[16];
+  for (size_t i = 0; i < 16; ++i) w[i] = Big32At(block + 4 * i);
+  auto [a, b, c, d, e, f, g, h] = *state;
+#pragma GCC unroll 64
+  for (size_t i = 0; i < kRounds; ++i) {
+    if (i >= 16) {
+      const uint32_t x = w[(i - 15) % 16];
+      const uint32_t y = w[(i - 2) % 16];
+      w[i % 16] += (std::rotr(x, 7) ^ std::rotr(x, 18) ^ (x >> 3)) + w[(i - 7) % 16] +
+                   (std::rotr(y, 17) ^ std::rotr(y, 19) ^ (y >> 10));
+    }
+    const uint32_t sum1 = std::rotr(e, 6) ^ std::rotr(e, 11) ^ std::rotr(e, 25);
+    const uint32_t t1 = h + kConstants[i] + w[i % 16] + (g ^ (e & (f ^ g))) + sum1;
+    const uint32_t sum0 = std::rotr(a, 2) ^ std::rotr(a, 13) ^ std::rotr(a, 22);
+    const uint32_t t2 = sum0 + (b ^ ((a ^ b) & (b ^ c)));
+    h = g;
+    g = f;
+    f = e;
+    e = d + t1;
+    d = c;
+    c = b;
+    b = a;
+    a = t1 + t2;
+  }
+  const uint32_t result[] = {a, b, c, d, e, f, g, h};
+  for (size_t i = 0; i < state->size(); ++i) (*state)[i] += result[i];
+}
+
 #ifdef GRAPHDB_SHA_INSTRUCTIONS
+// BMI2 rotates a register without overwriting it, which saves a copy for each rotation.
+__attribute__((target("bmi2"))) void BlockWithBmi(const uint8_t* block,
+                                                  std::array<uint32_t, 8>* state) {
+  PortableBlock(block, state);
+}
+
 __m128i Load128(const void* p) { return _mm_loadu_si128(static_cast<const __m128i*>(p)); }
 
 // The instructions keep the state in two registers, in the orders ABEF and CDGH, and do two rounds
@@ -123,30 +161,10 @@ std::string Sha256Digest::ToHex() const {
 Sha256::Sha256() : state_(kInitial) {}
 
 void Sha256::Block(const uint8_t* block) {
-  uint32_t w[kRounds];
-  for (int i = 0; i < 16; ++i) w[i] = Big32At(block + 4 * i);
-  for (int i = 16; i < kRounds; ++i) {
-    const uint32_t s0 = std::rotr(w[i - 15], 7) ^ std::rotr(w[i - 15], 18) ^ (w[i - 15] >> 3);
-    const uint32_t s1 = std::rotr(w[i - 2], 17) ^ std::rotr(w[i - 2], 19) ^ (w[i - 2] >> 10);
-    w[i] = w[i - 16] + s0 + w[i - 7] + s1;
-  }
-  auto [a, b, c, d, e, f, g, h] = state_;
-  for (int i = 0; i < kRounds; ++i) {
-    const uint32_t sum1 = std::rotr(e, 6) ^ std::rotr(e, 11) ^ std::rotr(e, 25);
-    const uint32_t t1 = h + sum1 + ((e & f) ^ (~e & g)) + kConstants[i] + w[i];
-    const uint32_t sum0 = std::rotr(a, 2) ^ std::rotr(a, 13) ^ std::rotr(a, 22);
-    const uint32_t t2 = sum0 + ((a & b) ^ (a & c) ^ (b & c));
-    h = g;
-    g = f;
-    f = e;
-    e = d + t1;
-    d = c;
-    c = b;
-    b = a;
-    a = t1 + t2;
-  }
-  const uint32_t result[] = {a, b, c, d, e, f, g, h};
-  for (size_t i = 0; i < state_.size(); ++i) state_[i] += result[i];
+#ifdef GRAPHDB_SHA_INSTRUCTIONS
+  if (__builtin_cpu_supports("bmi2") != 0) return BlockWithBmi(block, &state_);
+#endif
+  PortableBlock(block, &state_);
 }
 
 void Sha256::Save(std::string* out) const {
