@@ -24,6 +24,10 @@ constexpr size_t kRunsPerDoubling = 8;
 constexpr ptrdiff_t kPrefetchBytes = 2048;
 constexpr size_t kPrefetchEntries = 16;
 constexpr ptrdiff_t kUsualEntryBytes = 56;
+constexpr size_t kPrefixBytes = 2 * sizeof(uint64_t);
+// Fewer entries than this, and keys that are alike for longer, are sorted by comparing whole keys.
+constexpr ptrdiff_t kGroupEntriesMin = 16;
+constexpr size_t kGroupOffsetMax = 4 * kPrefixBytes;
 
 size_t EntryBytes(const char* entry) {
   return kHeadBytes + LoadFixed32(entry) + LoadFixed32(entry + 4);
@@ -39,9 +43,11 @@ struct EntryRef {
   uint64_t low = 0;
   const char* entry = nullptr;
 
-  static EntryRef Of(const char* entry) {
-    const absl::string_view key = KeyOf(entry);
-    char padded[16] = {};
+  // The numbers begin at `offset` of the key. Only references with the same offset are comparable.
+  static EntryRef Of(const char* entry, size_t offset = 0) {
+    absl::string_view key = KeyOf(entry);
+    key.remove_prefix(std::min(offset, key.size()));
+    char padded[kPrefixBytes] = {};
     const char* prefix = key.data();
     if (key.size() < sizeof(padded)) {
       std::memcpy(padded, key.data(), key.size());
@@ -58,6 +64,37 @@ struct EntryRef {
     return order != 0 ? order < 0 : ValueOf(a.entry) > ValueOf(b.entry);
   }
 };
+
+// Index entries begin alike, and comparing whole keys misses the processor's cache. So entries with
+// equal numbers are sorted by the next bytes of their keys, which are fetched once.
+void SortEntries(std::vector<EntryRef>* entries) {
+  struct Group {
+    EntryRef* begin;
+    EntryRef* end;
+    size_t offset;
+  };
+  const auto by_numbers = [](const EntryRef& a, const EntryRef& b) {
+    return a.high != b.high ? a.high < b.high : a.low < b.low;
+  };
+  std::vector<Group> groups = {{entries->data(), entries->data() + entries->size(), 0}};
+  while (!groups.empty()) {
+    const Group group = groups.back();
+    groups.pop_back();
+    std::sort(group.begin, group.end, by_numbers);
+    for (EntryRef* first = group.begin; first != group.end;) {
+      EntryRef* end = first + 1;
+      while (end != group.end && !by_numbers(*first, *end)) ++end;
+      if (end - first >= kGroupEntriesMin && group.offset < kGroupOffsetMax) {
+        const size_t offset = group.offset + kPrefixBytes;
+        for (EntryRef* ref = first; ref != end; ++ref) *ref = EntryRef::Of(ref->entry, offset);
+        groups.push_back({first, end, offset});
+      } else if (end - first > 1) {
+        std::sort(first, end);
+      }
+      first = end;
+    }
+  }
+}
 
 constexpr auto kIsLater = [](const auto* a, const auto* b) { return b->current() < a->current(); };
 
@@ -203,7 +240,7 @@ absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
     __builtin_prefetch(entry + std::min(kPrefetchBytes, end - entry));
     buffer->order.push_back(EntryRef::Of(entry));
   }
-  std::sort(buffer->order.begin(), buffer->order.end());
+  SortEntries(&buffer->order);
   Run run;
   std::string out;
   const std::vector<EntryRef>& order = buffer->order;

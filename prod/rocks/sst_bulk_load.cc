@@ -43,10 +43,15 @@ rocksdb::Options TableOptions() {
 // Writes ascending entries into table files of a bounded size.
 class TableWriter {
  public:
-  TableWriter(const rocksdb::Options& options, std::string prefix, uint64_t file_bytes)
-      : options_(options), prefix_(std::move(prefix)), file_bytes_(file_bytes) {}
+  TableWriter(const rocksdb::Options& options, std::string prefix, const SstBulkLoad::Options& load)
+      : options_(options), prefix_(std::move(prefix)), load_(load) {}
 
   absl::Status Add(absl::string_view key, absl::string_view value) {
+    const absl::string_view section = key.substr(0, load_.section_prefix_bytes);
+    if (section != section_) {
+      GRAPHDB_RETURN_IF_ERROR(FinishFile());
+      section_ = std::string(section);
+    }
     if (!writer_.has_value()) {
       // The files are read back at once, so they should stay in the page cache.
       writer_.emplace(rocksdb::EnvOptions(), options_, /*column_family=*/nullptr,
@@ -56,7 +61,7 @@ class TableWriter {
     }
     const rocksdb::Status status = writer_->Put(ToSlice(key), ToSlice(value));
     if (!status.ok()) return ToStatus(status);
-    return writer_->FileSize() < file_bytes_ ? absl::OkStatus() : FinishFile();
+    return writer_->FileSize() < load_.file_bytes ? absl::OkStatus() : FinishFile();
   }
 
   // Syncs the current file and opens it for reading.
@@ -76,7 +81,8 @@ class TableWriter {
  private:
   const rocksdb::Options& options_;
   const std::string prefix_;
-  const uint64_t file_bytes_;
+  const SstBulkLoad::Options& load_;
+  std::string section_;  // of the last key
   std::optional<rocksdb::SstFileWriter> writer_;
   std::vector<Table> tables_;
 };
@@ -193,8 +199,7 @@ absl::Status SstBulkLoad::WriteTables() {
   std::atomic<bool> failed = false;
   RunInParallel(statuses.size(), [&](size_t range) {
     if (failed) return;
-    TableWriter writer(table_options, absl::StrCat(options_.folder, "/", range, "-"),
-                       options_.file_bytes);
+    TableWriter writer(table_options, absl::StrCat(options_.folder, "/", range, "-"), options_);
     uint64_t entries = 0;
     const auto write = [&](absl::string_view key, absl::string_view value) {
       if (++entries % kProgressEntries == 0) {
@@ -229,13 +234,13 @@ void SstBulkLoad::Ingest(env::KvEngine::Done done) {
 }
 
 void SstBulkLoad::RunInParallel(size_t count, absl::FunctionRef<void(size_t)> task) {
-  const size_t cores = std::thread::hardware_concurrency();
+  const size_t threads = std::min({count, options_.processors, kThreadsMax});
   std::atomic<size_t> next = 0;
   const auto work = [&] {
     for (size_t i = next++; i < count; i = next++) task(i);
   };
   std::vector<std::jthread> helpers;
-  for (size_t i = 1; i < std::min({count, cores, kThreadsMax}); ++i) helpers.emplace_back(work);
+  for (size_t i = 1; i < threads; ++i) helpers.emplace_back(work);
   work();
 }
 

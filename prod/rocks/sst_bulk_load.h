@@ -31,6 +31,10 @@ class SstBulkLoad final : public env::BulkLoad {
     std::function<void(uint64_t done, uint64_t total)> on_progress;
     ExternalSorter::Limits sort;
     uint64_t file_bytes = uint64_t{64} << 20;
+    // Keys that differ in this many leading bytes get different files. The engine can later adopt
+    // a file that lies between two others without rewriting any of them.
+    size_t section_prefix_bytes = 0;
+    size_t processors = 1;  // that the process may use
   };
 
   // `scheduler` outlives this object.

@@ -82,6 +82,46 @@ TEST(ExternalSorterTest, TheRangesBetweenSplitKeysHoldEveryKeyOnceAndInOrder) {
   EXPECT_TRUE(std::equal(found.begin(), found.end(), expected.begin(), expected.end()));
 }
 
+TEST(ExternalSorterTest, KeysOfOneRunMayBeAlikeForAnyLength) {
+  const auto sorter = NewFileSorter(FreshFolder() + "/runs", /*memory_bytes=*/16u << 20);
+  Random random(11);
+  Entries expected;
+  for (int i = 0; i < 8000; ++i) {
+    std::string key(random.Below(100), random.Chance(1, 2) ? 'k' : '\0');
+    for (uint64_t n = random.Below(4); n > 0; --n) key.push_back("\0a\xfe"[random.Below(3)]);
+    const std::string value(1, static_cast<char>('a' + random.Below(26)));
+    ASSERT_TRUE(sorter->Add(key, value).ok());
+    expected[key] = std::max(expected[key], value);
+  }
+  ASSERT_TRUE(sorter->Finish().ok());
+  for (const auto& [key, value] : expected) {
+    ASSERT_TRUE(sorter->Valid());
+    ASSERT_EQ(sorter->key(), key);
+    ASSERT_EQ(sorter->value(), value);
+    ASSERT_TRUE(sorter->Next().ok());
+  }
+  EXPECT_FALSE(sorter->Valid());
+}
+
+TEST(SstBulkLoadTest, NoFileSpansTwoSections) {
+  SystemClock clock;
+  EventLoop loop(&clock);
+  size_t tables = 0;
+  SstBulkLoad::Options options;
+  options.folder = FreshFolder();
+  options.ingest = [&tables](const std::vector<std::string>& files) {
+    tables = files.size();
+    return absl::OkStatus();
+  };
+  options.section_prefix_bytes = 2;
+  SstBulkLoad load(loop, options);
+  for (const char* key : {"ab1", "b", "aa2", "aa1", "ab2"}) ASSERT_TRUE(load.Add(key, "").ok());
+  ASSERT_TRUE(load.Seal().ok());
+  load.Ingest([](const absl::Status&) {});
+  loop.DropAll();
+  EXPECT_EQ(tables, 3u);
+}
+
 TEST(SstBulkLoadTest, SealedEntriesAreReadableAndReachTheEngineOnlyByIngest) {
   const std::string root = FreshFolder();
   std::filesystem::create_directory(root + "/staging");
@@ -100,7 +140,8 @@ TEST(SstBulkLoadTest, SealedEntriesAreReadableAndReachTheEngineOnlyByIngest) {
                               },
                           .on_progress = nullptr,
                           .sort = kSmall,
-                          .file_bytes = 1});
+                          .file_bytes = 1,
+                          .processors = 4});
   const Entries expected = AddRandomEntries(load);
   const env::KvReader& staged = **load.Seal();
   EXPECT_TRUE(ReadAll(staged) == expected);

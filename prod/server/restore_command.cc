@@ -10,6 +10,8 @@
 #include "core/base/status_macros.h"
 #include "core/graph/schema_rules.h"
 #include "core/migrate/restore.h"
+#include "core/storage/keys.h"
+#include "prod/config/machine.h"
 #include "prod/env/event_loop.h"
 #include "prod/env/file_import_source.h"
 #include "prod/env/system_clock.h"
@@ -106,6 +108,8 @@ std::string UsersWarning(const RestoreOptions& options, const migrate::SnapshotH
 SstBulkLoad::Options LoadOptions(RestoreTarget& target, std::string folder, Phases& phases) {
   SstBulkLoad::Options options;
   options.folder = std::move(folder);
+  options.section_prefix_bytes = storage::kKeyHeadBytes;  // The founder adds indexes in between.
+  options.processors = config::ThisMachine().processors;
   options.ingest = [&target](const auto& files) { return target.IngestFiles(files); };
   options.on_progress = [&phases](uint64_t done, uint64_t total) {
     phases.Count("Writing", done, total);
