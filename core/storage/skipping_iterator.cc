@@ -25,7 +25,7 @@ SkippingIterator::SkippingIterator(const env::KvReader& reader, absl::string_vie
     : reader_(reader), spans_(reader.dead_spans()), ts_(ts) {
   if (spans_ == nullptr) {
     it_ = reader.Iterate(lower, upper);
-    valid_ = it_->Valid();
+    Arrive();
     return;
   }
   upper_ = std::string(upper);
@@ -80,7 +80,7 @@ void SkippingIterator::Next() {
 }
 
 void SkippingIterator::Seek(absl::string_view key) {
-  if (!valid_ || key <= it_->key()) return;
+  if (!valid_ || key <= key_) return;
   if (spans_ != nullptr) {
     EndRunAtEntry();
     BeginRun(key);
@@ -135,6 +135,7 @@ void SkippingIterator::MoveTo(absl::string_view target) {
 // Returns false if the iterator has only reached the next span.
 bool SkippingIterator::Arrive() {
   valid_ = it_->Valid();
+  key_ = valid_ ? it_->key() : absl::string_view();
   if (spans_ != nullptr) run_.new_steps += it_->passed_deletions();
   return valid_ || limit_.empty() || !it_->status().ok();
 }

@@ -40,7 +40,7 @@ class SkippingIterator final : public env::KvIterator {
   void Seek(absl::string_view key) override;
   bool Valid() const override { return valid_; }
   void Next() override;
-  absl::string_view key() const override { return it_->key(); }
+  absl::string_view key() const override { return key_; }
   absl::string_view value() const override { return it_->value(); }
   absl::Status status() const override { return it_ ? it_->status() : absl::OkStatus(); }
 
@@ -83,6 +83,7 @@ class SkippingIterator final : public env::KvIterator {
   std::unique_ptr<env::KvIterator> it_;  // ends before the next span; may be null at the end
   std::string limit_;                    // its upper bound; empty if that is `upper_`
   bool valid_ = false;
+  absl::string_view key_;  // of `it_`, which would take a chain of virtual calls
   size_t layer_ = 0;
   Timestamp horizon_;
   Timestamp newest_skipped_;
