@@ -24,6 +24,8 @@ namespace {
 // Positions that a page may pass over, so that one without results still ends soon.
 constexpr Threshold kVisitsPerElement{"search-visits", 16};
 constexpr Threshold kTrigramsMax{"trigrams", 6};  // of a substring, whose lists are intersected
+// After this many matches in a row, the other lists cost more seeks than they save lookups.
+constexpr size_t kMatchesToTrust = 2;
 
 const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilter& filter,
                                v1::ShardIndex::Entries entries) {
@@ -59,7 +61,8 @@ class TrigramLists {
     }
   }
 
-  absl::StatusOr<Step> From(const std::string& from, VersionReader& versions) {
+  // Unless it `intersects` the lists, it finds every element of the first one.
+  absl::StatusOr<Step> From(const std::string& from, bool intersects, VersionReader& versions) {
     const auto check = [&](const VisibleEntry& entry) {
       const std::string key = KeyAt(index_.relationships(), entry.position);
       return RecordOfEntry(context_, versions, entry, key).status();
@@ -72,7 +75,7 @@ class TrigramLists {
                                                      : list.Seek(step.position));
       step.found = step.found && (step.position.empty() || step.position == next);
       step.position = std::move(next);
-      if (step.position.empty()) break;
+      if (step.position.empty() || !intersects) break;
     }
     if (GRAPHDB_MUTANT("rule-X8.long-texts")) return step;
     GRAPHDB_ASSIGN_OR_RETURN(std::string other, long_texts_.SeekLive(from, kEndOfPositions, check));
@@ -115,14 +118,21 @@ class Page {
     TrigramLists lists(context_, index, search_.substring());
     VersionReader versions(context_.reader, TagOfElements(index.relationships()));
     std::string from(PositionOfCursor(search_.from()));
+    size_t matches = 0;  // in a row
     while (MayVisit()) {
-      GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step, lists.From(from, versions));
+      GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step,
+                               lists.From(from, matches < kMatchesToTrust, versions));
       if (step.position.empty()) return std::move(result_);
       from = std::move(step.position);
-      if (!step.found) continue;
+      if (!step.found) {
+        matches = 0;
+        continue;
+      }
       const std::string key = KeyAt(index.relationships(), from);
       GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, context_.ts));
+      const int taken = result_.nodes_size();
       if (version.has_value()) GRAPHDB_RETURN_IF_ERROR(Take(key, *version));
+      matches = result_.nodes_size() > taken ? matches + 1 : 0;
       from = storage::PrefixRange(std::move(from)).end;
     }
     result_.set_resume(CursorAt(mode_, from));

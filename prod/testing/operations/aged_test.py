@@ -49,6 +49,20 @@ class AgedTest(ClusterTest):
             remove_below(400)
         writer.finish(self)
 
+    def test_a_text_search_tests_the_texts_that_follow_a_run_of_matches(self):
+        cluster = self.cluster()
+        cluster.start()
+        cluster.cli("exec", "CREATE TEXT INDEX FOR (d:Doc) ON (d.text)")
+        cluster.cli("exec", "CALL db.awaitIndexes()")
+        texts = ["urgent", "an urgent one", "urge", "urgently", "gent urg", "insurgent", "agent"]
+        cluster.cli("exec", f"UNWIND range(0, {PASSED - 1}) AS i"
+                    f" CREATE (:Doc {{id: i, text: {texts}[i % {len(texts)}]}})")
+        cluster.cli("exec", "MATCH (d:Doc) WHERE d.id % 3 = 0 SET d.text = 'purged'")
+        result = cluster.json("exec", "MATCH (d:Doc) WHERE d.text CONTAINS 'urgent'"
+                              " SET d.seen = true RETURN collect(d.id)")
+        self.assertEqual(sorted(result["rows"][0][0]),
+                         [i for i in range(PASSED) if i % 3 and "urgent" in texts[i % len(texts)]])
+
 
 if __name__ == "__main__":
     main()
