@@ -182,12 +182,13 @@ def wait_for_cluster(nodes: list[Node]) -> None:
         node.wait_until("stats")
 
 
-def wait_until_idle(cpu_seconds: Callable[[], float], period: float = 1.0) -> None:
+def wait_until_idle(cpu_seconds: Callable[[], float], period: float = 1.0,
+                    cpu_max: float = IDLE_CPU_MAX) -> None:
     """Returns after a period in which the servers have used almost no processor time."""
     for _ in range(int(WAIT_SECONDS_MAX / period)):
         before = cpu_seconds()
         time.sleep(period)
-        if cpu_seconds() - before < IDLE_CPU_MAX * period:
+        if cpu_seconds() - before < cpu_max * period:
             return
     raise StepFailed("the servers did not become idle")
 
