@@ -75,13 +75,19 @@ txn::TransactionLimits LimitsOfScan(const NodeOptions& options) {
 
 class Scan {
  public:
+  struct Start {
+    v1::ScanMark mark;  // without the stamp
+    std::string stamp;  // a result of shard::CopyStamp
+  };
+
   // `keys` is null if it cannot write any. `unique` is a timestamp that nothing else has used.
   Scan(const control::Context& context, const v1::SchemaIndex& index, const v1::KeySet* keys,
-       v1::ScanMark mark, Timestamp unique)
+       Start start, Timestamp unique)
       : context_(context),
         index_(index),
         keys_(keys),
-        mark_(std::move(mark)),
+        stamp_(std::move(start.stamp)),
+        mark_(std::move(start.mark)),
         manager_(context.router, context.env.random.Stream("schema.scan", unique.value()),
                  LimitsOfScan(context.options)) {}
 
@@ -90,9 +96,14 @@ class Scan {
   }
 
   // It stores the position also after an error, so that the pages before it are not read again.
+  // A scan during which versions may have been copied does not finish; its next turn begins again.
   Task<absl::StatusOr<ScanOutcome>> Run(ScanDriver driver) {
     absl::StatusOr<ScanOutcome> outcome = co_await RunStages(driver);
     if (outcome.ok() && outcome->finished) {
+      const v1::ShardControl nothing;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                                  co_await control::ControlAll(context_, nothing));
+      if (shard::CopyStamp(shards) != stamp_) co_return ScanOutcome();
       GRAPHDB_CO_ASSIGN_OR_RETURN(outcome->ended, co_await context_.router.GetTimestamp());
     } else if (unmarked_pages_ > 0) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreMark());
@@ -182,13 +193,14 @@ class Scan {
     unmarked_pages_ = 0;
     control::ShardControls controls(1);
     controls[0].first = ShardId(0);
-    *controls[0].second.mutable_scan_mark() = mark_;
+    *controls[0].second.mutable_scan_mark() = shard::Stamped(mark_, stamp_);
     co_return (co_await control::Control(context_, std::move(controls))).status();
   }
 
   const control::Context& context_;
   const v1::SchemaIndex& index_;
   const v1::KeySet* const keys_;
+  const std::string stamp_;
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
   ClientSensor clients_;
@@ -215,10 +227,9 @@ Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
   mark.set_name(index.definition().name());
   mark.set_created(index.created());
   if (keys != nullptr) mark.set_generation(keys->generation());
-  const auto& marks = shards.front().scan_marks();
-  const auto stored =
-      absl::c_find_if(marks, [&](const v1::ScanMark& one) { return shard::IsSameScan(one, mark); });
-  const bool resumes = stored != marks.end();
+  std::string stamp = shard::CopyStamp(shards);
+  const std::optional<v1::ScanMark> stored = shard::FindScanMark(shards.front(), mark, stamp);
+  const bool resumes = stored.has_value();
   if (driver == ScanDriver::kStatement && (resumes || keys != nullptr)) co_return ScanOutcome();
   if (resumes) {
     GRAPHDB_COVER("schema.scan_resumed");
@@ -226,7 +237,7 @@ Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
   }
   if (!AllAcceptWrites(shards)) keys = nullptr;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp unique, co_await context.router.GetTimestamp());
-  Scan scan(context, index, keys, std::move(mark), unique);
+  Scan scan(context, index, keys, {std::move(mark), std::move(stamp)}, unique);
   if (!resumes && index.phase() == v1::INDEX_VALIDATING) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.AwaitUncheckedWrites());
   }

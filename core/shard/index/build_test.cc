@@ -14,6 +14,7 @@
 #include "core/shard/control_reply.h"
 #include "core/shard/index/build_part.h"
 #include "core/shard/index/build_source.h"
+#include "core/shard/index/scan_marks.h"
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
 #include "core/shard/testing/machine.h"
@@ -213,6 +214,34 @@ TEST(IndexBuildTest, AMarkLastsAsLongAsItsConstraintIsValidating) {
   EXPECT_EQ(reply.scan_marks(0).cursor(), "here");
   shard.Declare(4, v1::INDEX_ONLINE);
   EXPECT_EQ(ReadControlReply(kShard, shard.machine.engine())->scan_marks_size(), 0);
+}
+
+TEST(IndexBuildTest, AMarkThatIsAppliedAfterAnImportIsNotResumed) {
+  BuildingShard shard;
+  shard.Declare(1, v1::INDEX_VALIDATING);
+  const auto reply = [&] { return ReadControlReply(kShard, shard.machine.engine()).value(); };
+  v1::ScanMark mark;
+  mark.set_name("i");
+  mark.set_created(1);
+  mark.set_cursor("here");
+  v1::ShardControl store;
+  *store.mutable_scan_mark() = Stamped(mark, CopyStamp({reply()}));
+  ASSERT_FALSE(shard.Control(store).control_refused);
+  EXPECT_EQ(FindScanMark(reply(), mark, CopyStamp({reply()})).value_or(v1::ScanMark()).cursor(),
+            "here");
+
+  std::set<std::string> stamps = {CopyStamp({reply()})};
+  for (const uint64_t token : {1u, 2u}) {
+    for (const v1::ImportStep step : {v1::IMPORT_COPY, v1::IMPORT_END}) {
+      v1::ShardControl import;
+      import.mutable_import_step()->set_token(token);
+      import.mutable_import_step()->set_step(step);
+      ASSERT_FALSE(shard.Control(import).control_refused);
+      EXPECT_TRUE(stamps.insert(CopyStamp({reply()})).second);
+    }
+  }
+  ASSERT_FALSE(shard.Control(store).control_refused);
+  EXPECT_FALSE(FindScanMark(reply(), mark, CopyStamp({reply()})).has_value());
 }
 
 }  // namespace

@@ -3,6 +3,10 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
+#include "core/base/hash128.h"
 
 namespace graphdb::shard {
 namespace {
@@ -35,6 +39,34 @@ void DropEndedScanMarks(const v1::Schema& schema, v1::IndexState* state) {
   auto& marks = *state->mutable_scan_marks();
   const auto has_ended = [&](const v1::ScanMark& one) { return !HasScanWork(schema, *state, one); };
   marks.erase(std::remove_if(marks.begin(), marks.end(), has_ended), marks.end());
+}
+
+std::string CopyStamp(absl::Span<const v1::ShardControlReply> shards) {
+  std::string states;
+  for (const v1::ShardControlReply& shard : shards) {
+    PutBig64(&states, shard.import().token());
+    PutBig64(&states, static_cast<uint64_t>(shard.import().step()));
+    PutBytes(&states, shard.live().role().migration_id());
+    PutBig64(&states, shard.live().role().epoch());
+  }
+  std::string stamp;
+  PutBig64(&stamp, KeyedHash128(Hash128(), states).low);
+  return stamp;
+}
+
+v1::ScanMark Stamped(v1::ScanMark mark, absl::string_view stamp) {
+  mark.set_cursor(absl::StrCat(stamp, mark.cursor()));
+  return mark;
+}
+
+std::optional<v1::ScanMark> FindScanMark(const v1::ShardControlReply& first_shard,
+                                         const v1::ScanMark& scan, absl::string_view stamp) {
+  for (v1::ScanMark mark : first_shard.scan_marks()) {
+    if (!IsSameScan(mark, scan) || !absl::StartsWith(mark.cursor(), stamp)) continue;
+    mark.mutable_cursor()->erase(0, stamp.size());
+    return mark;
+  }
+  return std::nullopt;
 }
 
 }  // namespace graphdb::shard

@@ -1,13 +1,21 @@
 // Where the scans of new constraints and of unique keys stand. The first shard stores the marks, so
 // that progress changes neither the schema nor its revision.
 //
-// Invariant: a mark exists only while the shard's schema has the work that it belongs to, and the
-// shard has taken no copied versions since (rule X5).
+// Invariants (rule X5):
+//   1. A mark exists only while the shard's schema has the work that it belongs to.
+//   2. Copied versions may land behind a cursor, so a scan counts only while the CopyStamp stays
+//      the same. A stored cursor begins with the stamp, because a mark may be applied late.
 //
 // Pure functions; thread-safe.
 #pragma once
 
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "proto/records.pb.h"
+#include "proto/shard.pb.h"
 
 namespace graphdb::shard {
 
@@ -18,5 +26,12 @@ inline bool IsSameScan(const v1::ScanMark& a, const v1::ScanMark& b) {
 // `schema` is the shard's. Returns false, without a change, if it has no such work.
 bool PutScanMark(const v1::Schema& schema, const v1::ScanMark& mark, v1::IndexState* state);
 void DropEndedScanMarks(const v1::Schema& schema, v1::IndexState* state);
+
+// 8 bytes that change with each step of an import and each role in a migration, on any shard.
+std::string CopyStamp(absl::Span<const v1::ShardControlReply> shards);
+v1::ScanMark Stamped(v1::ScanMark mark, absl::string_view stamp);
+// The mark of the same scan as `scan`, without its stamp. Unset if it has another stamp.
+std::optional<v1::ScanMark> FindScanMark(const v1::ShardControlReply& first_shard,
+                                         const v1::ScanMark& scan, absl::string_view stamp);
 
 }  // namespace graphdb::shard
