@@ -75,6 +75,13 @@ Task<absl::StatusOr<ScanOutcome>> Validate(const control::Context& context,
   co_return outcome;
 }
 
+// Only the meta leader writes unique keys, so a statement has nothing to ask the shards meanwhile.
+bool IsLeftToMetaLeader(const v1::MetaStateView& meta, const v1::SchemaIndex& index) {
+  const v1::KeySet* const keys = txn::FindKeySet(meta.schema(), index.definition());
+  return meta.cluster_version() >= shard::kSortedBuildsClusterVersion &&
+         index.phase() == v1::INDEX_VALIDATING && keys != nullptr && keys->complete_from() == 0;
+}
+
 void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* next) {
   GRAPHDB_COVER("schema.constraint_refused");
   for (v1::SchemaRequest& request : *next->mutable_requests()) {
@@ -99,6 +106,9 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
   control::ControlReplies replies;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
+    if (driver == ScanDriver::kStatement && IsLeftToMetaLeader(meta, *index)) {
+      co_return meta.schema();
+    }
     GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context, meta.schema()));
     if (!IsBuilt(replies, name)) co_return meta.schema();
   }

@@ -24,7 +24,7 @@ using Stage = v1::ScanMark::Stage;
 
 constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
 constexpr size_t kClusterPageElements = 32'000;
-constexpr size_t kGentlePageElements = 400;  // of a shard while clients are active
+constexpr size_t kGentlePageElements = 1'000;  // of a shard while clients are active
 constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
 // The meta leader then turns to other constraints, and notices whether it still leads.
 constexpr Duration kScanTurn = Duration::Seconds(5);
@@ -159,14 +159,16 @@ class Scan {
     mark_.set_percent(std::max(mark_.percent(), static_cast<uint32_t>(share * 100)));
   }
 
-  // While clients are active, pages are small, and a pause of its length follows each.
+  // While clients are active, a pause of its length follows each page. The pages are then small,
+  // except those of index keys, which only workers handle.
   txn::AsyncOr<ScannedPage> ReadPage() {
     const Instant begun = context_.router.Now();
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
     request.gently = clients_.IsActive(begun);
+    const bool is_small = request.gently && mark_.stage() != v1::ScanMark::NEIGHBORS;
     const size_t share =
-        request.gently ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
+        is_small ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
     request.limit = static_cast<uint32_t>(std::clamp<size_t>(share, 1, kShardPageElements()));
     absl::StatusOr<ScannedPage> page;
     if (mark_.stage() == v1::ScanMark::ELEMENTS) {

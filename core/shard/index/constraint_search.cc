@@ -79,11 +79,23 @@ absl::Status AddToSummary(const v1::ConstraintSearch& search, const std::vector<
   return absl::OkStatus();
 }
 
+// The label index costs a second step for each node, which pays only if it leaves out enough
+// others.
+absl::StatusOr<bool> HasMostNodes(const SearchContext& context, const v1::NodeFilter& filter) {
+  if (filter.relationships()) return false;
+  CountMap counts;
+  GRAPHDB_RETURN_IF_ERROR(AddEstimates(context.reader, context.shard, &counts));
+  const int64_t all = counts[{Counted::kNodes, ""}];
+  return HasElementCounts(context.state.indexes()) && all > 0 &&
+         counts[{Counted::kNodes, filter.label()}] >= all - all / 3;
+}
+
 absl::StatusOr<v1::SearchResult> SummarizeElements(const SearchContext& context,
                                                    const v1::SearchNodes& search) {
   const v1::NodeFilter& filter = search.filter();
   const std::vector<std::string> names = NamesOf(search.constraint().properties());
-  ElementScan scan(context, filter.relationships(), filter.label());
+  GRAPHDB_ASSIGN_OR_RETURN(const bool reads_all, HasMostNodes(context, filter));
+  ElementScan scan(context, filter.relationships(), reads_all ? std::string() : filter.label());
   v1::SearchResult result;
   size_t visits = 0;
   const auto may_visit = [&] { return visits++ < context.limits.elements_max; };
