@@ -335,6 +335,8 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
     return absl::OkStatus();
   }
+  // A batch of a build changes no key's holder, so other batches need not conflict with it.
+  notes_key_write_ = !commit.part().builds_keys();
   for (const v1::TxnWrite* write : touched.writes) {
     GRAPHDB_RETURN_IF_ERROR(PutClientWrite(write->key(), commit_ts, write->tombstone(),
                                            write->value(), write->create()));

@@ -159,7 +159,7 @@ class Applier {
   std::vector<size_t> additions_;                          // as in DeriveContext
   std::vector<storage::GarbageItem> garbage_;              // that the entry will queue
   std::optional<std::vector<uint64_t>> sets_being_built_;  // read when first needed
-  bool key_write_noted_ = false;
+  bool notes_key_write_ = true;
   bool key_walk_scheduled_ = false;
 };
 

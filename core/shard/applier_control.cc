@@ -186,7 +186,7 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
   GRAPHDB_RETURN_IF_ERROR(NoteClientWrite(key, ts, tombstone, adds));
   if (storage::IsUniqueKey(key)) {
     const bool notes = state_.cluster_version() >= kSortedBuildsClusterVersion &&
-                       !std::exchange(key_write_noted_, true);
+                       std::exchange(notes_key_write_, false);
     return notes ? NoteKeyWrite(reader_, shard_, ts, batch_) : absl::OkStatus();
   }
   if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {

@@ -37,7 +37,7 @@ bool VouchesFor(const v1::IndexState& state, uint64_t generation);
 void FollowKeySets(const v1::Schema& schema, v1::IndexState* state);
 
 // From cluster version 10, a shard stores the highest timestamp at which it has written a unique
-// key. A batch of the build that began above it cannot conflict, and so needs no lookups.
+// key, apart from one-shard batches of a build. A batch that began above it needs no lookups.
 absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard);
 absl::Status NoteKeyWrite(const env::KvReader& reader, ShardId shard, Timestamp ts,
                           env::KvBatch* batch);

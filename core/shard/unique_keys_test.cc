@@ -89,6 +89,23 @@ TEST(BuiltKeysTest, ABatchConflictsOnlyWithALaterWriteOfItsOwnKeys) {
                                 [&] { return verdict_after_claim_of(1) == v1::VERDICT_CONFLICT; }));
 }
 
+TEST(BuiltKeysTest, ABatchDoesNotHideAWriteOfAClientOrCountAsOne) {
+  Machine machine;
+  v1::ShardCommand command;
+  command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+  machine.Run(command);
+  const auto batch_of = [](int64_t number) {
+    v1::TxnPart batch = Claim(number);
+    batch.mutable_writes(0)->set_create(false);
+    batch.set_builds_keys(true);
+    return batch;
+  };
+  ASSERT_EQ(machine.Commit(11, 12, Claim(1)), v1::VERDICT_DONE);
+  ASSERT_EQ(machine.Commit(13, 14, batch_of(2)), v1::VERDICT_DONE);
+  EXPECT_EQ(NewestKeyWrite(machine.engine(), kShard).value(), Timestamp(12));
+  EXPECT_EQ(machine.Commit(10, 15, batch_of(1)), v1::VERDICT_CONFLICT);
+}
+
 TEST_F(UniqueKeysTest, AReadOfAKeyWaitsForAWriterOfItsHolder) {
   ASSERT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
   v1::TxnPart update;

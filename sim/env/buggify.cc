@@ -32,6 +32,7 @@ constexpr const char* kSites[] = {
     "schema.change_is_slow",
     "schema.confirmation_is_slow",
     "schema.keys_complete_late",
+    "schema.scan_ignores_clients",
     "schema.step_is_slow",
     "shard.oracle_busy",
     "storage.adjacency_cleared",

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -165,7 +166,7 @@ class Scan {
     const Instant begun = context_.router.Now();
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
-    request.gently = clients_.IsActive(begun);
+    request.gently = clients_.IsActive(begun) && !GRAPHDB_BUGGIFY("schema.scan_ignores_clients");
     const bool is_small = request.gently && mark_.stage() != v1::ScanMark::NEIGHBORS;
     const size_t share =
         is_small ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
@@ -179,7 +180,7 @@ class Scan {
       if (mark_.cursor().empty() && !GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")) {
         GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitEarlierTransactions(context_)).status());
       }
-      page = co_await WriteKeys(request, *keys_);
+      page = co_await WriteKeys(request, *keys_, &keys_ahead_);
     }
     if (!page.ok()) co_return page;
     const Instant now = context_.router.Now();
@@ -205,6 +206,7 @@ class Scan {
   const std::string stamp_;
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
+  std::optional<KeyPage> keys_ahead_;
   ClientSensor clients_;
   size_t unmarked_pages_ = 0;
 };

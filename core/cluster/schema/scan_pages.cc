@@ -105,8 +105,6 @@ txn::AsyncOr<std::optional<txn::Breach>> CompareElements(txn::DistributedTransac
   co_return std::nullopt;
 }
 
-using KeyBatches = std::map<ShardId, txn::KeyHolders>;
-
 absl::StatusOr<KeyBatches> SplitByShard(const shard::ShardMap& map,
                                         const txn::PartResults& results) {
   KeyBatches batches;
@@ -197,6 +195,40 @@ txn::AsyncOr<KeyOutcome> CommitBatches(const PageRequest& request, const v1::Key
   co_return all;
 }
 
+// The writers begin before the nodes are read. Whoever changes a value after that read also writes
+// its key, and so conflicts with them.
+txn::AsyncOr<KeyPage> BeginKeyPage(const PageRequest& request) {
+  KeyPage page;
+  if (!GRAPHDB_MUTANT("rule-X7.batch-begins-before-read")) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(page.writers, co_await BeginWriters(request));
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(page.scanned.read_at, co_await request.context.router.GetTimestamp());
+  page.scanned.timestamps = 1 + 2 * uint64_t{request.context.options.num_shards};
+  co_return page;
+}
+
+txn::AsyncOr<KeyPage> ReadKeyPage(PageRequest request, v1::KeySet set, KeyPage page) {
+  v1::ReadRequest read = ReadOfLabel(request, page.scanned.read_at);
+  v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
+  search.set_kind(v1::ConstraintSearch::HOLDERS);
+  *search.mutable_properties() = set.properties();
+  search.set_generation(set.generation());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      txn::PartResults results,
+      co_await AskEveryShard(request.context, std::move(read), request.cursor));
+  page.scanned.next = txn::NextCursor(results);
+  auto split = [map = request.context.router.map(), parts = std::move(results)] {
+    return SplitByShard(map, parts);
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      page.batches, co_await env::OnWorker(request.context.env.workers, kScanLane, "schema.split",
+                                           std::move(split)));
+  if (page.writers.empty()) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(page.writers, co_await BeginWriters(request));
+  }
+  co_return std::move(page);
+}
+
 }  // namespace
 
 txn::AsyncOr<ScannedPage> TestElements(PageRequest request) {
@@ -258,37 +290,34 @@ txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request) {
   co_return page;
 }
 
-// The writers begin before the nodes are read. Whoever changes a value after that read also writes
-// its key, and so conflicts with them.
-txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set) {
-  std::vector<TransactionRef> writers;
-  if (!GRAPHDB_MUTANT("rule-X7.batch-begins-before-read")) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(writers, co_await BeginWriters(request));
+// The next page takes its timestamps before this one commits, so that its read need not wait for
+// these commits. It returns only when that read has ended, because it refers to the manager.
+txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
+                                    std::optional<KeyPage>* ahead) {
+  KeyPage keys;
+  if (ahead->has_value()) {
+    keys = *std::exchange(*ahead, std::nullopt);
+  } else {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(KeyPage begun, co_await BeginKeyPage(request));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(keys, co_await ReadKeyPage(request, set, std::move(begun)));
   }
-  ScannedPage page;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(page.read_at, co_await request.context.router.GetTimestamp());
-  page.timestamps = 1 + 2 * uint64_t{request.context.options.num_shards};
-  v1::ReadRequest read = ReadOfLabel(request, page.read_at);
-  v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
-  search.set_kind(v1::ConstraintSearch::HOLDERS);
-  *search.mutable_properties() = set.properties();
-  search.set_generation(set.generation());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      txn::PartResults results,
-      co_await AskEveryShard(request.context, std::move(read), request.cursor));
-  page.next = txn::NextCursor(results);
-  auto split = [map = request.context.router.map(), parts = std::move(results)] {
-    return SplitByShard(map, parts);
-  };
-  GRAPHDB_CO_ASSIGN_OR_RETURN(KeyBatches batches,
-                              co_await env::OnWorker(request.context.env.workers, kScanLane,
-                                                     "schema.split", std::move(split)));
-  if (writers.empty()) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(writers, co_await BeginWriters(request));
+  const bool reads_ahead = !request.gently && keys.scanned.next.has_value();
+  Completion<absl::StatusOr<KeyPage>> next;
+  if (reads_ahead) {
+    request.cursor = keys.scanned.next;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(KeyPage begun, co_await BeginKeyPage(request));
+    Spawn(ReadKeyPage(request, set, std::move(begun)),
+          [next](absl::StatusOr<KeyPage> read) mutable { next.Resolve(std::move(read)); });
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      page.keys, co_await CommitBatches(request, set, std::move(writers), std::move(batches)));
-  co_return page;
+  const absl::StatusOr<KeyOutcome> outcome =
+      co_await CommitBatches(request, set, std::move(keys.writers), std::move(keys.batches));
+  if (reads_ahead) {
+    absl::StatusOr<KeyPage> read = co_await next;
+    if (read.ok() && outcome.ok()) *ahead = *std::move(read);
+  }
+  if (!outcome.ok()) co_return outcome.status();
+  keys.scanned.keys = *outcome;
+  co_return std::move(keys.scanned);
 }
 
 double ShareBefore(const shard::ShardMap& map, const std::string& cursor) {

@@ -7,8 +7,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/cluster/control/context.h"
 #include "core/txn/client/distributed_transaction.h"
@@ -23,7 +26,7 @@ struct PageRequest {
   const v1::IndexDefinition& constraint;
   std::optional<std::string> cursor;  // unset for the first page
   uint32_t limit = 0;                 // of each shard
-  bool gently = false;                // it writes to one shard at a time
+  bool gently = false;                // it writes to one shard at a time, and does not read ahead
 };
 
 struct ScannedPage {
@@ -37,12 +40,23 @@ struct ScannedPage {
   uint64_t expected = 0;
 };
 
+using KeyBatches = std::map<ShardId, txn::KeyHolders>;
+
+// A page of WriteKeys that is not committed yet. It must not outlive the manager.
+struct KeyPage {
+  ScannedPage scanned;
+  std::vector<std::unique_ptr<txn::DistributedTransaction>> writers;  // one for each shard
+  KeyBatches batches;
+};
+
 // Tests each element against an existence, type or key constraint.
 txn::AsyncOr<ScannedPage> TestElements(PageRequest request);
 // Merges the index entries of all shards, and reads only the elements that share an index key.
 txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request);
 // Requires that no two nodes share a value. Each shard gets its keys in one transaction.
-txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set);
+// Meanwhile it may read the next page into `ahead`, which the call for that page takes.
+txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
+                                    std::optional<KeyPage>* ahead);
 
 // How far a cursor of TestElements or WriteKeys has come, from 0 to 1.
 double ShareBefore(const shard::ShardMap& map, const std::string& cursor);
