@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -24,7 +25,7 @@ using Stage = v1::ScanMark::Stage;
 
 constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
 constexpr size_t kClusterPageElements = 32'000;
-constexpr size_t kGentlePageElements = 400;  // of a shard while clients are active
+constexpr size_t kGentlePageElements = 1'000;  // of a shard while clients are active
 constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
 // The meta leader then turns to other constraints, and notices whether it still leads.
 constexpr Duration kScanTurn = Duration::Seconds(5);
@@ -75,13 +76,19 @@ txn::TransactionLimits LimitsOfScan(const NodeOptions& options) {
 
 class Scan {
  public:
+  struct Start {
+    v1::ScanMark mark;  // without the stamp
+    std::string stamp;  // a result of shard::CopyStamp
+  };
+
   // `keys` is null if it cannot write any. `unique` is a timestamp that nothing else has used.
   Scan(const control::Context& context, const v1::SchemaIndex& index, const v1::KeySet* keys,
-       v1::ScanMark mark, Timestamp unique)
+       Start start, Timestamp unique)
       : context_(context),
         index_(index),
         keys_(keys),
-        mark_(std::move(mark)),
+        stamp_(std::move(start.stamp)),
+        mark_(std::move(start.mark)),
         manager_(context.router, context.env.random.Stream("schema.scan", unique.value()),
                  LimitsOfScan(context.options)) {}
 
@@ -90,9 +97,14 @@ class Scan {
   }
 
   // It stores the position also after an error, so that the pages before it are not read again.
+  // A scan during which versions may have been copied does not finish; its next turn begins again.
   Task<absl::StatusOr<ScanOutcome>> Run(ScanDriver driver) {
     absl::StatusOr<ScanOutcome> outcome = co_await RunStages(driver);
     if (outcome.ok() && outcome->finished) {
+      const v1::ShardControl nothing;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                                  co_await control::ControlAll(context_, nothing));
+      if (shard::CopyStamp(shards) != stamp_) co_return ScanOutcome();
       GRAPHDB_CO_ASSIGN_OR_RETURN(outcome->ended, co_await context_.router.GetTimestamp());
     } else if (unmarked_pages_ > 0) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreMark());
@@ -148,14 +160,16 @@ class Scan {
     mark_.set_percent(std::max(mark_.percent(), static_cast<uint32_t>(share * 100)));
   }
 
-  // While clients are active, pages are small, and a pause of its length follows each.
+  // While clients are active, a pause of its length follows each page. The pages are then small,
+  // except those of index keys, which only workers handle.
   txn::AsyncOr<ScannedPage> ReadPage() {
     const Instant begun = context_.router.Now();
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
-    request.gently = clients_.IsActive(begun);
+    request.gently = clients_.IsActive(begun) && !GRAPHDB_BUGGIFY("schema.scan_ignores_clients");
+    const bool is_small = request.gently && mark_.stage() != v1::ScanMark::NEIGHBORS;
     const size_t share =
-        request.gently ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
+        is_small ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
     request.limit = static_cast<uint32_t>(std::clamp<size_t>(share, 1, kShardPageElements()));
     absl::StatusOr<ScannedPage> page;
     if (mark_.stage() == v1::ScanMark::ELEMENTS) {
@@ -166,7 +180,7 @@ class Scan {
       if (mark_.cursor().empty() && !GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")) {
         GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitEarlierTransactions(context_)).status());
       }
-      page = co_await WriteKeys(request, *keys_);
+      page = co_await WriteKeys(request, *keys_, &keys_ahead_);
     }
     if (!page.ok()) co_return page;
     const Instant now = context_.router.Now();
@@ -182,15 +196,17 @@ class Scan {
     unmarked_pages_ = 0;
     control::ShardControls controls(1);
     controls[0].first = ShardId(0);
-    *controls[0].second.mutable_scan_mark() = mark_;
+    *controls[0].second.mutable_scan_mark() = shard::Stamped(mark_, stamp_);
     co_return (co_await control::Control(context_, std::move(controls))).status();
   }
 
   const control::Context& context_;
   const v1::SchemaIndex& index_;
   const v1::KeySet* const keys_;
+  const std::string stamp_;
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
+  std::optional<KeyPage> keys_ahead_;
   ClientSensor clients_;
   size_t unmarked_pages_ = 0;
 };
@@ -215,10 +231,9 @@ Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
   mark.set_name(index.definition().name());
   mark.set_created(index.created());
   if (keys != nullptr) mark.set_generation(keys->generation());
-  const auto& marks = shards.front().scan_marks();
-  const auto stored =
-      absl::c_find_if(marks, [&](const v1::ScanMark& one) { return shard::IsSameScan(one, mark); });
-  const bool resumes = stored != marks.end();
+  std::string stamp = shard::CopyStamp(shards);
+  const std::optional<v1::ScanMark> stored = shard::FindScanMark(shards.front(), mark, stamp);
+  const bool resumes = stored.has_value();
   if (driver == ScanDriver::kStatement && (resumes || keys != nullptr)) co_return ScanOutcome();
   if (resumes) {
     GRAPHDB_COVER("schema.scan_resumed");
@@ -226,7 +241,7 @@ Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
   }
   if (!AllAcceptWrites(shards)) keys = nullptr;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp unique, co_await context.router.GetTimestamp());
-  Scan scan(context, index, keys, std::move(mark), unique);
+  Scan scan(context, index, keys, {std::move(mark), std::move(stamp)}, unique);
   if (!resumes && index.phase() == v1::INDEX_VALIDATING) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.AwaitUncheckedWrites());
   }
