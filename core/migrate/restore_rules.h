@@ -23,8 +23,9 @@ struct FolderState {
   std::optional<storage::RestoreMarker> marker;
   bool has_elements = false;
   bool has_derived = false;  // any index entries, counts or unique keys, perhaps outdated
-  std::optional<shard::RestoredData> derived;  // if they are those of the marker's graph
-  bool node_has_run = false;                   // the engine holds keys that no restore writes
+  // Set if they are those of the marker's graph.
+  std::optional<shard::RestoredData> derived = std::nullopt;
+  bool node_has_run = false;  // the engine holds keys that no restore writes
 
   // Whether the engine holds a whole graph at marker->to_seq.
   bool has_base() const {
