@@ -1,6 +1,6 @@
 // Goal: rule L8. A run leaves the keys, counts and digest that the same versions leave when log
 // entries write them, also if it is repeated or a crash interrupts it. Method: two replicas of one
-// shard, one for each way.
+// shard, one for each way. The parts of an index (rule X1) are loaded into the same engine.
 #include "core/cluster/replica/run_loader.h"
 
 #include <gtest/gtest.h>
@@ -15,6 +15,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/entry_load.h"
+#include "core/cluster/replica/index_parts.h"
 #include "core/cluster/replica/piece_codec.h"
 #include "core/cluster/testing/leading_node.h"
 #include "core/env/memory_sorter.h"
@@ -23,6 +24,7 @@
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -163,6 +165,37 @@ class RunFollower final : StandingEnv, QuietMachine {
     EXPECT_TRUE(shard::AddEstimates(engine_, kRunShard, &counts).ok());
     return counts;
   }
+  // Opens a part of the index and prepares it up to the end of the shard. Returns the number of
+  // entries in the load for a log entry whose part ends at `end`.
+  size_t EntriesOfPart(const std::string& end) {
+    v1::ShardStateRecord state = State();
+    auto& indexes = *state.mutable_indexes()->mutable_indexes();
+    indexes.DeleteSubrange(0, indexes.size() - 1);
+    v1::ShardIndex& index = indexes[0];
+    index.clear_built();
+    index.set_parts(1);
+    index.set_part_open(true);
+    engine_.mutable_map()[shard::StateKey(kRunShard)] = shard::EncodeRecord(state);
+    env::Env env{clock_, scheduler_, network_, disk_, engine_, random_, events_, process_};
+    IndexParts parts(env);
+    EXPECT_TRUE(parts.Follow(kRunShard).ok());
+    while (scheduler_.RunOne()) continue;
+
+    v1::ShardCommand command;
+    command.set_epoch(state.epoch());
+    v1::IndexPart& part = *command.mutable_control()->mutable_build_step()->mutable_ingest_part();
+    part.set_index(index.number());
+    part.set_number(index.parts());
+    part.set_end(end);
+    size_t entries = 0;
+    Spawn(parts.Take(kRunShard, command),
+          [&entries](absl::StatusOr<std::unique_ptr<env::SortedLoad>> load) {
+            ASSERT_TRUE(load.ok() && *load != nullptr) << load.status();
+            entries = static_cast<IngestingKv::Load&>(**load).keys.size();
+          });
+    while (scheduler_.RunOne()) continue;
+    return entries;
+  }
 
  private:
   bool Run(v1::ShardCommand command) {
@@ -247,6 +280,23 @@ TEST(RunTest, LeavesWhatLogEntriesWould) {
   };
   EXPECT_TRUE(HoldsAndIsGuarded("rule-L8.run-entries", rule));
   EXPECT_TRUE(HoldsAndIsGuarded("rule-L8.run-counts", rule));
+}
+
+TEST(IndexPartsTest, ALoadEndsWhereTheLogEntrySays) {
+  std::vector<std::string> labeled;
+  for (const uint64_t id : {2u, 4u, 6u}) {
+    labeled.push_back(storage::VersionedKey(storage::NodeKey(ElementId(id)), Timestamp(7)));
+  }
+  std::sort(labeled.begin(), labeled.end());
+  const auto entries_before = [](const std::string& end) {
+    RunFollower follower;
+    EXPECT_TRUE(follower.Copy(VersionsBetween(0, 21)));
+    return follower.EntriesOfPart(end);
+  };
+  EXPECT_EQ(entries_before(""), 3u);
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X1.part-has-its-end", [&] {
+    return entries_before(labeled[1]) == 1 && entries_before(labeled[2]) == 2;
+  }));
 }
 
 TEST(RunTest, RunsOfOneTagMayArriveInAnyOrder) {
