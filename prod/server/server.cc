@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -114,6 +115,9 @@ struct Server::Impl {
   bool serving = false;
   bool awaited_shards = false;
   bool draining = false;
+  // Any thread may halt the node, and the loop runs on until the process has ended.
+  std::mutex note_mutex;
+  bool halting = false;
 };
 
 absl::Status Server::Impl::OpenStorage() {
@@ -122,7 +126,11 @@ absl::Status Server::Impl::OpenStorage() {
   process.SetFolders(folder->engine_folder(), folder->log_folder());
   process.SetRepairAdvice(RepairAdvice(config));
   process.SetLastStep([this](const absl::Status& reason) {
-    NoteDamage(config, reason);
+    {
+      const std::lock_guard<std::mutex> lock(note_mutex);
+      halting = true;
+      NoteDamage(config, reason);
+    }
     RestartIfReplaced(config, reason, log);
   });
   space.emplace(config);
@@ -312,7 +320,9 @@ void Server::Impl::WatchReadiness() {
   }
   if ((now && !awaits_shards) != serving) {
     serving = !serving;
-    if (serving) SettleDamageNote(config);
+    if (const std::lock_guard<std::mutex> lock(note_mutex); serving && !halting) {
+      SettleDamageNote(config);
+    }
     log.Log(env::LogLevel::kInfo, "server", serving ? "ready" : "not ready");
   }
   if (now && has_users != node->has_users()) {
