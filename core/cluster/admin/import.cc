@@ -313,6 +313,12 @@ Progress Begin(control::JobRef job) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context, needed)).status());
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+  if (file.can_sort() && context.options.tuning.sends_runs && copy.revision() == 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        const v1::MetaStateView meta,
+        co_await control::AwaitRisingVersion(context, shard::kSortedImportClusterVersion));
+    copy = meta.copy();
+  }
   bool took_over = false;
   absl::Status refusal;
   for (int step = 0; step < kStepsMax; ++step) {

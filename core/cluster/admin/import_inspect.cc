@@ -4,7 +4,9 @@
 
 #include "core/cluster/control/copy_state.h"
 #include "core/cluster/control/range_read.h"
+#include "core/cluster/control/version_gate.h"
 #include "core/graph/schema_proto.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/index/version_reader.h"
 
 namespace graphdb::cluster::admin {
@@ -36,7 +38,9 @@ Task<absl::StatusOr<TargetFacts>> InspectTarget(control::JobRef job, v1::CopySta
 }
 
 Task<absl::StatusOr<v1::LoadTarget>> DescribeLoadTarget(control::JobRef job) {
-  // This waits for a new cluster to switch to its version.
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      (co_await control::AwaitRisingVersion(job->context, shard::kSortedImportClusterVersion))
+          .status());
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(control::ControlReplies replies,
                               co_await control::ControlAll(job->context, nothing));

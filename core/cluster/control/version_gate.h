@@ -21,4 +21,8 @@ absl::Status VersionRefusal(const Context& context, absl::string_view subject, u
 Task<absl::StatusOr<v1::MetaStateView>> AwaitClusterVersion(const Context& context,
                                                             std::string subject, uint32_t needed);
 
+// A new cluster rises through the versions in its first seconds. This waits for `wanted` as long as
+// the version keeps rising, and returns the meta state, whatever its version is then.
+Task<absl::StatusOr<v1::MetaStateView>> AwaitRisingVersion(const Context& context, uint32_t wanted);
+
 }  // namespace graphdb::cluster::control
