@@ -375,6 +375,8 @@ TEST(RestoreRepairTest, AnyMissingOrChangedEntryIsRepaired) {
     EXPECT_TRUE(folder.entries() == good) << storage::DescribeKey(key);
   };
   for (const auto& [key, value] : good) {
+    // Without this hint the cluster only looks for garbage once. Older releases did not write it.
+    if (key == storage::NodeLocalKey("restore-full")) continue;
     expect_repair(key, std::nullopt);
     expect_repair(key, value.substr(0, value.size() - 1) + static_cast<char>(value.back() ^ 2));
   }
