@@ -32,7 +32,7 @@ TEST(FeaturesTest, AnyRangeOfSeedsGivesEachFeatureItsShareOfTheTime) {
 
 TEST(FeaturesTest, ExactlyTheCompatiblePairsAreDrawn) {
   std::set<std::pair<absl::string_view, absl::string_view>> drawn;
-  for (uint64_t seed = 1; seed <= 30'000; ++seed) {
+  for (uint64_t seed = 1; seed <= 300'000; ++seed) {
     const std::vector<const Feature*> features = FeaturesOfSeed(seed);
     ASSERT_LE(features.size(), 3u);
     for (const Feature* a : features) {
@@ -51,7 +51,7 @@ TEST(FeaturesTest, ExactlyTheCompatiblePairsAreDrawn) {
 TEST(FeaturesTest, AtLeastATwentiethOfTheLiveMigrationsMoveAClusterToMoreShards) {
   int live = 0;
   int resharding = 0;
-  for (uint64_t seed = 1; seed <= 30'000; ++seed) {
+  for (uint64_t seed = 1; seed <= 300'000; ++seed) {
     if (absl::string_view(FeaturesOfSeed(seed).front()->name) != "live-migration") continue;
     const RunOptions options = DrawSwarmOptions(seed);
     if (!options.migration.has_value()) continue;

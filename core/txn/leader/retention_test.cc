@@ -75,7 +75,7 @@ TEST(RetentionTest, TheAllowanceGrowsWhileAPartIsOpen) {
   constexpr uint64_t kVersions = 20;
   for (uint64_t i = 0; i < kVersions + 32; ++i) {
     l.Commit(i + 1, 1100 + 10 * i, i < kVersions ? 1 : i);
-    l.AnswerOracle(1105 + 10 * i);
+    if (l.Asks() > 0) l.AnswerOracle(1105 + 10 * i);  // otherwise it has a spare timestamp
     l.ApplyAll();
     if (i >= kVersions) l.FireTimers();
     l.ApplyAll();
