@@ -131,7 +131,7 @@ migrate::RowLoadResult BulkLoad(const BulkLoadJob& job) {
     const bool of_rows = absl::IsFailedPrecondition(sorted) || absl::IsDataLoss(sorted);
     return {of_rows ? LoadOutcome::kFailed : LoadOutcome::kDeclined, sorted};
   }
-  const migrate::RowLoadResult result = load.Store();
+  migrate::RowLoadResult result = load.Store();
   if (result.outcome != LoadOutcome::kDeclined) return result;
   // Another bulk load may have begun meanwhile, during which transactions are refused.
   return Obstacle(AwaitTurn(call, identity)).value_or(result);
