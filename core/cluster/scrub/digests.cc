@@ -99,7 +99,10 @@ void Digests::Capture(ShardId group, uint64_t round, LogIndex index) {
   job.result.set_state(v1::ReplicaDigest::WORKING);
   job.index = index;
   job.awaits_index = true;
-  engine_.SetWriteObserver([this](ShardId shard, LogIndex written) { OnWrite(shard, written); });
+  engine_.SetWriteObserver([this](ShardId shard, LogIndex written) {
+    throttle_.NoteAppliedEntry();
+    OnWrite(shard, written);
+  });
   OnWrite(group, host->applied().index);
 }
 
@@ -159,14 +162,10 @@ void Digests::OnStepped(const std::weak_ptr<Job>& weak) {
   const std::shared_ptr<Job> job = weak.lock();
   if (job == nullptr) return;
   const Hasher& hasher = *job->hasher;
-  const Instant now = env_.clock.Monotonic();
-  paid_until_ = std::max(paid_until_, now);
-  if (job->bytes_per_second != 0) {
-    const uint64_t microseconds = hasher.cost() * 1'000'000 / job->bytes_per_second;
-    paid_until_ = paid_until_ + Duration::Microseconds(static_cast<int64_t>(microseconds));
-  }
+  const Duration pause =
+      throttle_.AfterStep(hasher.cost(), job->bytes_per_second, env_.clock.Monotonic());
   if (!hasher.done() && !hasher.failed()) {
-    env_.scheduler.After(paid_until_ - now, "scrub.throttle", [this, weak] { Step(weak); });
+    env_.scheduler.After(pause, "scrub.throttle", [this, weak] { Step(weak); });
     return;
   }
   job->result.set_state(hasher.failed() ? v1::ReplicaDigest::FAILED : v1::ReplicaDigest::DONE);

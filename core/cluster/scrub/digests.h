@@ -17,6 +17,7 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/replica/group_table.h"
 #include "core/cluster/replica/kv_guard.h"
+#include "core/cluster/scrub/throttle.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster::scrub {
@@ -67,7 +68,7 @@ class Digests {
   KvGuard& engine_;
   const GroupTable& groups_;
   std::map<ShardId, std::shared_ptr<Job>> jobs_;
-  Instant paid_until_;
+  Throttle throttle_;
 };
 
 }  // namespace graphdb::cluster::scrub
