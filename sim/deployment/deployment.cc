@@ -11,6 +11,7 @@
 #include "sim/oracles/engine_equality.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/intents.h"
+#include "sim/oracles/stored_versions.h"
 
 namespace graphdb::sim {
 namespace {
@@ -104,7 +105,9 @@ bool Deployment::Form() {
 bool Deployment::CheckReplicas(Side side) {
   Observer& watch = observer(side);
   const auto all = [](NodeId) { return true; };
-  const auto settled = [&] { return !watch.AnyUnresolved(all) && watch.Settled(all); };
+  const auto settled = [&] {
+    return !watch.AnyUnresolved(all) && watch.Settled(all) && !HasOpenPart(side);
+  };
   return Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) &&
          CheckEngines(side);
 }
@@ -118,6 +121,16 @@ const env::KvReader* Deployment::FinalEngine(Side side) {
     if (Counts(side, NodeId(n))) return world(side).engine(NodeId(n));
   }
   return nullptr;
+}
+
+bool Deployment::HasOpenPart(Side side) {
+  const env::KvReader* const engine = forms_cluster_ ? FinalEngine(side) : nullptr;
+  for (uint32_t n = 0; engine != nullptr && n < world(side).options().shards; ++n) {
+    const v1::ShardStateRecord state = StoredState(*engine, ShardId(static_cast<uint16_t>(n)));
+    if (absl::c_any_of(state.indexes().indexes(), std::mem_fn(&v1::ShardIndex::part_open)))
+      return true;
+  }
+  return false;
 }
 
 bool Deployment::CheckEngines(Side side) {

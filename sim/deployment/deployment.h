@@ -75,8 +75,11 @@ class Deployment final : public PresentRun {
   bool Form();
   // Steps until the replicas have settled, and checks their logs and engines.
   bool CheckReplicas(Side side);
-  // The same for replicas that have settled. It skips the nodes that do not count.
+  // The same for replicas that have settled and have no open part. It skips the nodes that do not
+  // count.
   bool CheckEngines(Side side);
+  // Whether an index build has an open part, which holds collection back.
+  bool HasOpenPart(Side side);
   // Whether the node must equal the others in the end. A lasting fault excuses it.
   bool Counts(Side side, NodeId node);
   // The engine of the first node that counts, or null.

@@ -59,9 +59,6 @@ absl::Status DrainGarbage(ShardId shard, storage::MemoryKv* copy) {
   GRAPHDB_ASSIGN_OR_RETURN(auto record, shard::DecodeRecord<v1::ShardStateRecord>("state", stored));
   record.set_read_floor(kMaxTimestamp.value());
   record.clear_import();
-  for (int i = 0; i < record.indexes().indexes_size(); ++i) {
-    record.mutable_indexes()->mutable_indexes(i)->clear_part_open();
-  }
   stored = shard::EncodeRecord(record);
   const shard::ShardStateMachine machine(shard, {}, shard::kTestClusterVersion);
   const size_t steps_max = 2 * copy->map().size() + 2;

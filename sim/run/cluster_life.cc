@@ -101,7 +101,9 @@ bool ClusterLife::ComesToRest() {
          await("answered what nodes asked each other",
                [&] { return toy || !observer_.AnyUnanswered(counts); }) &&
          await("shortened the logs", [&] { return toy || observer_.LogsAreShort(counts); }) &&
-         await("settled", [&] { return observer_.Settled(counts); });
+         await("settled", [&] {
+           return observer_.Settled(counts) && !deployment_.HasOpenPart(Side::kCluster);
+         });
 }
 
 std::string ClusterLife::LeftOut() const {
