@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -30,6 +31,18 @@ bool WritesInto(const v1::PreparedRecord& record, const KeyRange& range) {
   const auto first =
       std::lower_bound(record.write_keys().begin(), record.write_keys().end(), range.begin);
   return first != record.write_keys().end() && *first < range.end;
+}
+
+// Whether reading the prepared records, which list their keys unless they have pieces, is cheaper
+// than looking for the intents of each written key.
+bool PrefersRecords(const v1::PreparedSummary& summary, uint32_t kinds, const Touched& touched) {
+  constexpr size_t kLookupsPerRecord = 4;
+  if (!summary.in_pieces().empty()) return false;
+  size_t lookups = 0;
+  for (const v1::TxnWrite* write : touched.writes) {
+    if ((kinds & (BitOf(WriteKind(write->key())) | BitOf(ReadKind(write->key())))) != 0) ++lookups;
+  }
+  return lookups > kLookupsPerRecord * absl::c_accumulate(summary.holders(), size_t{0});
 }
 
 }  // namespace
@@ -179,15 +192,25 @@ absl::StatusOr<std::set<Timestamp>> IntentFinder::Conflicting(Timestamp self, ui
       if (held(WriteKind(range.begin))) GRAPHDB_RETURN_IF_ERROR(AddWritersIn(range, &out));
     }
   }
-  for (const v1::TxnWrite* write : touched.writes) {
-    if (held(WriteKind(write->key()))) GRAPHDB_RETURN_IF_ERROR(AddWriterOf(write->key(), &out));
-  }
-  if (!GRAPHDB_MUTANT("rule-T1.foreign-read-intent")) {
+  const bool with_readers = !GRAPHDB_MUTANT("rule-T1.foreign-read-intent");
+  if (summary_ != nullptr && PrefersRecords(*summary_, kinds, touched)) {
+    GRAPHDB_COVER("shard.conflicts_by_records");
+    const auto is_written = [&](const std::string& key) { return touched.WriteOf(key) != nullptr; };
+    GRAPHDB_RETURN_IF_ERROR(VisitPrepared(reader_, shard_, [&](const v1::PreparedRecord& record) {
+      if (absl::c_any_of(record.write_keys(), is_written) ||
+          (with_readers && absl::c_any_of(record.read_keys(), is_written))) {
+        out.insert(Timestamp(record.txn().start_ts()));
+      }
+      return absl::OkStatus();
+    }));
+  } else {
     for (const v1::TxnWrite* write : touched.writes) {
-      if (held(ReadKind(write->key()))) GRAPHDB_RETURN_IF_ERROR(AddReadersOf(write->key(), &out));
+      const std::string& key = write->key();
+      if (held(WriteKind(key))) GRAPHDB_RETURN_IF_ERROR(AddWriterOf(key, &out));
+      if (with_readers && held(ReadKind(key))) GRAPHDB_RETURN_IF_ERROR(AddReadersOf(key, &out));
     }
-    GRAPHDB_RETURN_IF_ERROR(AddRangeReaders(kinds, touched, &out));
   }
+  if (with_readers) GRAPHDB_RETURN_IF_ERROR(AddRangeReaders(kinds, touched, &out));
   out.erase(self);
   return out;
 }

@@ -106,6 +106,21 @@ TEST(BuiltKeysTest, ABatchDoesNotHideAWriteOfAClientOrCountAsOne) {
   EXPECT_EQ(machine.Commit(10, 15, batch_of(1)), v1::VERDICT_CONFLICT);
 }
 
+TEST_F(UniqueKeysTest, ALargeWriteConflictsOnlyWithIntentsOnItsOwnKeys) {
+  v1::TxnPart reader;
+  reader.add_read_keys(KeyOfNumber(150));
+  ASSERT_EQ(m_.Prepare(10, reader), v1::VERDICT_DONE);
+  ASSERT_EQ(m_.Prepare(11, Claim(250)), v1::VERDICT_DONE);
+  const auto hundred_from = [](int64_t first) {
+    v1::TxnPart part;
+    for (int64_t number = first; number < first + 100; ++number) part.MergeFrom(Claim(number));
+    return part;
+  };
+  EXPECT_EQ(m_.Commit(12, 13, hundred_from(0)), v1::VERDICT_DONE);
+  EXPECT_EQ(m_.Commit(14, 15, hundred_from(100)), v1::VERDICT_CONFLICT);
+  EXPECT_EQ(m_.Commit(16, 17, hundred_from(200)), v1::VERDICT_CONFLICT);
+}
+
 TEST_F(UniqueKeysTest, AReadOfAKeyWaitsForAWriterOfItsHolder) {
   ASSERT_EQ(m_.Commit(10, 11, Claim(1)), v1::VERDICT_DONE);
   v1::TxnPart update;
