@@ -1,4 +1,4 @@
-// Random commands that load the files of SourceFiles, against a model of what each must do. Any
+// Random commands that load files or rows, against a model of what each must do. Any
 // command may be interrupted at any step, and the next one need not be the same.
 //
 // Deterministic thread only.
@@ -14,5 +14,8 @@ MaybeViolation TryFolders(int commands, Random& rng);
 // `import`, also with --force-consistency and --abort, and then `readonly` and snapshots among
 // writes. The cluster has one node and is empty.
 MaybeViolation TryImports(Deployment& machine, Random& rng);
+// Starts a new cluster, and gives it bulk loads of rows, with bad rows, aborts, crashes and full
+// disks. Returns false if that has ended the deployment's run.
+bool TryRowLoads(Deployment& cluster);
 
 }  // namespace graphdb::sim

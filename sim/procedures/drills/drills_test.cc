@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "sim/env/mutants_on.h"
 #include "sim/procedures/drills/access_table.h"
+#include "sim/procedures/drills/copy_trials.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/world/cluster_program.h"
 
@@ -76,6 +77,25 @@ TEST(DrillsTest, DamageIsFoundContainedAndHealed) {
   for (const char* mutant :
        {"rule-D1.two-agree", "rule-D2.quarantine", "rule-D3.intact-majority"}) {
     EXPECT_TRUE(Finds(Drill::kScrub, mutant)) << mutant;
+  }
+}
+
+std::string FirstFailureOfRowLoads(const std::string& mutant) {
+  SetActiveMutant(mutant);
+  std::string failure;
+  for (uint64_t seed = 1; seed <= 40 && failure.empty(); ++seed) {
+    Deployment cluster(seed, std::nullopt, {Options(Drill::kNone, seed), ClusterProgramFactory()},
+                       {});
+    if (!TryRowLoads(cluster)) failure = std::to_string(seed) + ": " + cluster.SoFar().message;
+  }
+  SetActiveMutant("");
+  return failure;
+}
+
+TEST(DrillsTest, ABulkLoadLeavesAllRowsOrNone) {
+  EXPECT_EQ(FirstFailureOfRowLoads(""), "");
+  for (const char* mutant : {"rule-L8.run-entries", "rule-L8.run-counts"}) {
+    EXPECT_NE(FirstFailureOfRowLoads(mutant), "") << mutant;
   }
 }
 

@@ -116,6 +116,7 @@ class RestoreTrial {
   Operator Terminal() { return Operator(*machine_, kClient); }
   void Start(Runs runs);
   void CutPower();
+  bool LoadRows();
   void RestoreCutShort(const std::string& file);
   MaybeViolation RestoreToItsEnd(const std::string& file);
   MaybeViolation RestoreWhole();
@@ -280,12 +281,26 @@ MaybeViolation RestoreTrial::Judge() {
   return JudgeNews(*expected);
 }
 
+// Leaves a new machine, unless the trial has failed.
+bool RestoreTrial::LoadRows() {
+  Deployment::Setup cluster = setup_;
+  cluster.options.nodes = StreamSeed(seed_, "restore.rows", 0) % 2 == 0 ? 1 : 3;
+  std::erase(cluster.options.buggify, "client.seems_gone");  // the trial ends its clients itself
+  runs_ = Runs::kNode;
+  if (!TryRowLoads(machine_.emplace(seed_, std::nullopt, cluster, RunTrace()))) return false;
+  const auto trace_hash = SoFar().trace_hash;
+  TakeNewMachine();
+  machine_->outside().loop().FoldIntoTrace("rows", trace_hash);
+  return true;
+}
+
 MaybeViolation RestoreTrial::Run() {
   Random entries(StreamSeed(seed_, "restore.entries", 0));
   if (auto violation = TryEntries(entries)) return violation;
   const bool imports = absl::c_linear_search(setup_.options.buggify, "cluster.late_control");
   if (auto violation = TryFolders(imports ? kManyRestores : kFewRestores, rng_)) return violation;
   if (imports) {
+    if (!LoadRows()) return std::nullopt;
     Start(Runs::kNode);
     const auto ready = [this] { return machine_->observer(Side::kCluster).versions().Switched(); };
     if (!machine_->Poll("the newest cluster version", ready)) return std::nullopt;

@@ -1,0 +1,227 @@
+// The bulk load of a CSV import (rule M9). Whatever happens to the client or the nodes, a reader
+// sees all rows or none, and the database accepts writes once the load has ended or is aborted.
+#include <algorithm>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "core/base/cover.h"
+#include "core/base/status_macros.h"
+#include "core/env/memory_sorter.h"
+#include "core/migrate/transfer/row_load.h"
+#include "sim/model/batches.h"
+#include "sim/procedures/drills/console.h"
+#include "sim/procedures/drills/copy_trials.h"
+
+namespace graphdb::sim {
+namespace {
+
+using RowOutcome = migrate::RowLoadResult::Outcome;
+using IntegerTable = std::vector<std::vector<int64_t>>;
+
+constexpr int64_t kRowsOfAKindMax = 12;
+constexpr uint64_t kFirstRowId = uint64_t{1} << 40;
+constexpr uint64_t kUninterrupted = UINT64_MAX;
+
+// The input of one load, and the model of its result.
+struct RowFile {
+  static RowFile Draw(Random& rng) {
+    RowFile file{.fingerprint = {rng.Next(), rng.Next()}};
+    const int64_t count = rng.Between(2, kRowsOfAKindMax);
+    for (int64_t key = 0; key < count; ++key) file.nodes.push_back({key});
+    for (int64_t tag = rng.Between(0, kRowsOfAKindMax); tag > 0; --tag) {
+      file.links.push_back({rng.Between(0, count - 1), rng.Between(0, count - 1), tag});
+    }
+    return file;
+  }
+
+  absl::Status AddTo(migrate::RowLoad* load) const {
+    v1::BatchRequest batch;
+    for (size_t i = 0; i < nodes.size(); ++i) {
+      AddCreateNode(&batch, kFirstRowId + i, "Row", "k", nodes[i][0]);
+    }
+    for (const std::vector<int64_t>& link : links) {
+      AddCreateEdge(&batch, kFirstRowId + static_cast<uint64_t>(link[0]),
+                    kFirstRowId + static_cast<uint64_t>(link[1]), "LINK", link[2]);
+    }
+    migrate::EncodedRows rows;
+    rows.file = "rows.csv";
+    uint64_t line = 0;
+    uint64_t link = 0;
+    for (const v1::ElementOp& op : batch.ops()) {
+      if (op.has_create_edge()) ++link;
+      GRAPHDB_RETURN_IF_ERROR(load->encoder().Add(op, RelationshipId(link), ++line, &rows));
+    }
+    GRAPHDB_RETURN_IF_ERROR(load->Add(rows));
+    return load->Sort();
+  }
+
+  Hash128 fingerprint = {};
+  IntegerTable nodes = {};  // key
+  IntegerTable links = {};  // the keys of the start and the end, and a tag
+};
+
+std::string SortedText(IntegerTable table) {
+  std::sort(table.begin(), table.end());
+  std::string text;
+  for (const auto& row : table) absl::StrAppend(&text, "(", absl::StrJoin(row, " "), ")");
+  return text.empty() ? "no rows" : text;
+}
+
+class RowLoadTrial {
+ public:
+  explicit RowLoadTrial(Deployment& cluster) : console_(cluster, "import"), operator_(cluster) {}
+
+  void Run() {
+    if (unique_)
+      console_.Insist(CypherCommand("CREATE CONSTRAINT FOR (n:Row) REQUIRE n.k IS UNIQUE"));
+    if (rng_.Chance(1, 3))
+      console_.Insist(CypherCommand("CREATE INDEX FOR ()-[r:LINK]-() ON (r.tag)"));
+    if (unique_) OfferDuplicate();
+    for (uint64_t left = rng_.Below(3); left > 0 && !finish_sent_; --left) Interrupt();
+    if (rng_.Chance(3, 4)) {
+      console_.Note("load the rows to their end");
+      ExpectOutcome(Load(file_, kUninterrupted), RowOutcome::kLoaded);
+      GRAPHDB_COVER("run.rows_loaded");
+    } else if (Abort() || !finish_sent_) {
+      file_ = RowFile();
+    }
+    ExpectGraph(file_);
+    WriteAfterwards();
+  }
+
+ private:
+  void OfferDuplicate() {
+    console_.Note("load a row that violates a constraint");
+    RowFile bad = RowFile::Draw(rng_);
+    bad.nodes.push_back(console_.Pick(bad.nodes));
+    const absl::Status status = Load(bad, kUninterrupted).status;
+    const std::string place = absl::StrCat("rows.csv: line ", bad.nodes.size(), ":");
+    console_.Expect(absl::StartsWith(status.message(), place), "a duplicate was not reported",
+                    WithValues(place, status.ToString()));
+    ExpectGraph(RowFile());
+  }
+
+  void Interrupt() {
+    console_.Note("interrupt a load");
+    const migrate::RowLoadResult result = Load(file_, 1 + rng_.Below(8));
+    if (finish_sent_) return;
+    ExpectOutcome(result, RowOutcome::kUnfinished);
+    ExpectGraph(RowFile());
+    console_.ExpectRefusal(console_.Complete(CypherCommand("CREATE ()")), v1::WRITES_DISABLED, "");
+    const RowFile other = RowFile::Draw(rng_);
+    ExpectOutcome(Load(other, kUninterrupted), RowOutcome::kDeclined);
+    if (rng_.Chance(1, 2)) return;
+    console_.Expect(Abort(), "an abort did not find the unfinished load");
+    if (rng_.Chance(1, 2)) file_ = other;
+  }
+
+  // Returns whether it has removed a load.
+  bool Abort() {
+    console_.Note("import --abort");
+    calls_left_ = kUninterrupted;
+    const absl::StatusOr<bool> removed =
+        migrate::AbortLoad(call_, IdentityOf(file_).run(), rng_.Next() | 1);
+    console_.Expect(removed.ok(), "an abort failed", WithValues("OK", removed.status().ToString()));
+    return removed.value_or(false);
+  }
+
+  static migrate::RowsIdentity IdentityOf(const RowFile& file) {
+    return {"rows", file.fingerprint, file.links.size()};
+  }
+
+  // The client ends during the request after the first `calls`.
+  migrate::RowLoadResult Load(const RowFile& file, uint64_t calls) {
+    const absl::StatusOr<v1::LoadTarget> target = migrate::InspectLoadTarget(operator_.AdminCall());
+    if (!target.ok()) return {RowOutcome::kFailed, target.status()};
+    const uint64_t batch = uint64_t{3} << rng_.Below(3);
+    migrate::RowLoad load(call_, IdentityOf(file), target->constraints(),
+                          {.new_sorter = [] { return std::make_unique<env::MemorySorter>(); },
+                           .first_batch_versions = batch,
+                           .batch_versions_max = 2 * batch});
+    if (absl::Status added = file.AddTo(&load); !added.ok()) return {RowOutcome::kFailed, added};
+    calls_left_ = calls;
+    return load.Store();
+  }
+
+  absl::StatusOr<v1::AdminResponse> Call(const v1::AdminRequest& request) {
+    finish_sent_ = finish_sent_ || request.import().has_finish();
+    if (calls_left_-- == 0) {
+      console_.Abandon(AdminCommand(request));
+      return absl::CancelledError("the client has ended");
+    }
+    uint64_t events = rng_.Chance(1, 6) ? rng_.Below(uint64_t{8} << rng_.Below(6)) : kUninterrupted;
+    const auto strike = [&](uint32_t, NodeId) {
+      if (events-- == 0) Strike();
+    };
+    return operator_.AdminCall({.after_event = strike})(request);
+  }
+
+  void Strike() {
+    const NodeId node = console_.DrawNode();
+    if (rng_.Chance(2, 3)) return console_.Reboot(node);
+    console_.Strike(FaultKind::kFullDisk, node, Duration::Milliseconds(rng_.Between(1, 300)));
+  }
+
+  void ExpectOutcome(const migrate::RowLoadResult& result, RowOutcome expected) {
+    constexpr const char* kNames[] = {"loaded", "declined", "failed", "unfinished"};
+    const std::string observed =
+        absl::StrCat(kNames[static_cast<int>(result.outcome)], ": ", result.status.ToString());
+    console_.Expect(result.outcome == expected, "a load must not end as " + observed,
+                    WithValues(kNames[static_cast<int>(expected)], observed));
+  }
+
+  void ExpectTable(const std::string& query, const IntegerTable& table) {
+    const v1::ClientResponse response = console_.Insist(CypherCommand(query));
+    IntegerTable found;
+    for (const v1::Row& row : response.rows().rows()) {
+      std::vector<int64_t>& values = found.emplace_back();
+      for (const v1::Value& value : row.values()) values.push_back(value.int_value());
+    }
+    const std::string expected = SortedText(table);
+    const std::string observed = SortedText(std::move(found));
+    console_.Expect(observed == expected,
+                    absl::StrCat(query, " gives ", observed, " instead of ", expected),
+                    WithValues(expected, observed));
+  }
+
+  void ExpectGraph(const RowFile& file) {
+    ExpectTable("MATCH (n) RETURN count(n)", {{static_cast<int64_t>(file.nodes.size())}});
+    ExpectTable("MATCH (n:Row) WHERE n.k >= 0 RETURN n.k", file.nodes);
+    ExpectTable("MATCH (a)-[r:LINK]->(b) WHERE r.tag > 0 RETURN a.k, b.k, r.tag", file.links);
+    ExpectTable("MATCH (b) WITH b MATCH (b)<-[r]-(a) RETURN a.k, b.k, r.tag", file.links);
+  }
+
+  void WriteAfterwards() {
+    console_.Note("write after the load");
+    console_.Insist(
+        console_.Complete(CypherCommand("MERGE (n:Row {k: 1}) CREATE (n)-[:NEW]->(n)")));
+    ExpectTable("MATCH (n:Row {k: 1}) RETURN count(n)", {{1}});
+    ExpectTable("MATCH ()-[r]->() RETURN count(DISTINCT id(r))",
+                {{static_cast<int64_t>(file_.links.size()) + 1}});
+  }
+
+  Console console_;
+  Operator operator_;
+  Random& rng_ = console_.rng();
+  const migrate::AdminCall call_ = [this](const v1::AdminRequest& one) { return Call(one); };
+  const bool unique_ = rng_.Chance(1, 2);
+  RowFile file_ = RowFile::Draw(rng_);
+  uint64_t calls_left_ = kUninterrupted;
+  bool finish_sent_ = false;  // the rows may be visible from then on
+};
+
+}  // namespace
+
+bool TryRowLoads(Deployment& cluster) {
+  if (!cluster.Form()) return false;
+  RowLoadTrial(cluster).Run();
+  cluster.EndFaults();
+  return !cluster.ended() && cluster.CheckReplicas(Side::kCluster);
+}
+
+}  // namespace graphdb::sim
