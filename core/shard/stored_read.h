@@ -32,6 +32,7 @@ struct StoredRead {
   std::vector<storage::KeyRange> ranges;
   std::vector<uint32_t> limits;  // of entries, for each range; 0: none
   bool plain_scan = false;
+  bool for_copy = false;      // the ranges are a page of a snapshot or a backfill
   bool packed = false;        // the ranges are answered with ReadRangeResult.packed
   bool packed_found = false;  // the keys are answered with ReadResponse.packed_found
   std::optional<v1::SearchNodes> search;

@@ -56,6 +56,7 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
       request.import_token() == 0 && replica_.state().live_mode != v1::LIVE_FOLLOWER;
   if (own_floor && BelowReadFloor(read)) return RefuseTooOld(id);
   read.plain_scan = request.plain_scan();
+  read.for_copy = request.for_copy();
   read.packed_found = request.packed_found();
   bool owned = true;
   for (const std::string& key : request.keys()) {

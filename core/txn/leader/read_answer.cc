@@ -74,6 +74,7 @@ bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOp
     return false;
   }
   if (read.search.has_value() && read.search->has_constraint()) return false;
+  if (read.for_copy && !read.ranges.empty()) return false;
   if (read.image.has_value() && read.image->part() != v1::ImageRead::CHANGES) return false;
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
