@@ -45,6 +45,11 @@ constexpr absl::string_view kMarkerMagic = "GDBENGIN";
 constexpr size_t kMarkerBytes = 16;
 // Of the files of a load that has not been ingested. RocksDB leaves such names alone.
 constexpr absl::string_view kLoadPrefix = "load-";
+// A flushed file spans all keys, so each compaction of level 0 rewrites the whole next level, also
+// for the tiny flushes before ingestions. Below that level, compactions move one tag at a time.
+constexpr uint64_t kBaseLevelBytes = uint64_t{48} << 20;
+// A file that reached the disk only with its final sync would hold up the syncs of the Raft log.
+constexpr uint64_t kWritebackBytes = uint64_t{1} << 20;
 constexpr int kBloomBitsPerKey = 10;
 constexpr double kMemtableFilterShare = 0.02;
 // Each shard of the block cache needs room for the index block of a table file.
@@ -262,9 +267,15 @@ rocksdb::Options EngineOptions(const RocksKv::Options& options) {
   out.write_buffer_size = options.write_buffer_bytes;
   out.max_write_buffer_number = kWriteBuffersMax;
   out.level_compaction_dynamic_level_bytes = true;
+  out.max_bytes_for_level_base = kBaseLevelBytes;
   out.sst_partitioner_factory = NewTagPartitionerFactory();
   out.compression = rocksdb::kLZ4Compression;
   out.bottommost_compression = rocksdb::kZSTD;
+  out.bottommost_compression_opts.enabled = true;
+  out.bottommost_compression_opts.level = 1;
+  out.bytes_per_sync = kWritebackBytes;
+  // The event loop may release the last iterator of a memtable or of obsolete files.
+  out.avoid_unnecessary_blocking_io = true;
   // One thread writes at a time.
   out.allow_concurrent_memtable_write = false;
   // Before 8.7, a flush that fails can misorder or delete the results of a concurrent one.

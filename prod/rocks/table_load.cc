@@ -22,7 +22,7 @@ TableLoad::~TableLoad() {
 absl::Status TableLoad::Add(absl::string_view key, absl::string_view value) {
   if (!writer_.has_value()) {
     // The ingestion reads the file again to verify it, so it should stay in the page cache.
-    writer_.emplace(rocksdb::EnvOptions(), options_, /*column_family=*/nullptr,
+    writer_.emplace(rocksdb::EnvOptions(options_), options_, /*column_family=*/nullptr,
                     /*invalidate_page_cache=*/false);
     files_.push_back(absl::StrCat(prefix_, files_.size()));
     GRAPHDB_RETURN_IF_ERROR(ToStatus(writer_->Open(files_.back())));
