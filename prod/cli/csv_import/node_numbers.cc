@@ -43,6 +43,12 @@ void KeepFirst(const NodeNumbers::LateFault& found, NodeNumbers::LateFault* firs
   if (order(found) < order(*first)) *first = found;
 }
 
+// Parsing and printing such a text would not change it.
+bool IsPlainNumber(absl::string_view text) {
+  return !text.empty() && text[0] != '0' &&
+         std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
+}
+
 absl::Status DamagedIds() { return absl::DataLossError("a temporary file of ids is damaged"); }
 
 }  // namespace
@@ -59,8 +65,12 @@ std::optional<NodeNumbers::Space> NodeNumbers::FindSpace(const std::string& name
 NodeNumbers::Entry NodeNumbers::EntryOf(const Space& space, Id id, uint32_t number) {
   Hash128 hash{space.number, 0};
   for (const absl::string_view part : id) {
+    if (!space.integers || IsPlainNumber(part)) {
+      hash = KeyedHash128(hash, part);
+      continue;
+    }
     v1::Value value;
-    const bool integer = space.integers && ParseCell(part, Type::kInteger, {}, &value).ok();
+    const bool integer = ParseCell(part, Type::kInteger, {}, &value).ok();
     hash = KeyedHash128(hash, integer ? absl::AlphaNum(value.int_value()).Piece() : part);
   }
   return {hash.high, static_cast<uint32_t>(hash.low), number};
