@@ -71,11 +71,9 @@ Task<absl::Status> GroupHost::LoadAndApply(raft::Entry entry) {
   if (halted_) co_return absl::OkStatus();
   env::KvBatch batch;
   GRAPHDB_CO_RETURN_IF_ERROR(machine_->ApplyLoaded(entry, note, &batch));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto ingested, env_.kv.Get(LoadingRecordKey(group_)));
   batch.Delete(LoadingRecordKey(group_));
   PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
-  if (!ingested.has_value() || halted_) co_return absl::OkStatus();
-  co_return co_await load_.Flush();
+  co_return absl::OkStatus();
 }
 
 void GroupHost::PumpAfter(absl::FunctionRef<void()> apply) {

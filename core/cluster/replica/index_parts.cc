@@ -16,6 +16,8 @@ namespace graphdb::cluster {
 namespace {
 
 constexpr size_t kPartSorterBytes = 16u << 20;
+constexpr Duration kPartYieldsFor = Duration::Milliseconds(200);  // after a client's request
+constexpr Duration kPartPauseMax = Duration::Milliseconds(50);
 
 }  // namespace
 
@@ -28,6 +30,8 @@ struct IndexParts::Job {
   // While a slice runs, only the worker uses these two.
   std::unique_ptr<shard::PartWriter> writer;
   absl::StatusOr<bool> complete = false;
+  Instant slice_begun;
+  bool urgent = false;  // its shard is paused
   bool ended = false;
   bool dropped = false;
   std::unique_ptr<env::SortedLoad> load;
@@ -97,6 +101,7 @@ void IndexParts::StartQueued() {
 }
 
 void IndexParts::RunSlice(const JobRef& job) {
+  job->slice_begun = env_.clock.Monotonic();
   auto work = [job, workers = env_.workers] {
     job->complete =
         job->writer->Continue([workers] { return workers != nullptr && workers->SliceIsOver(); });
@@ -110,8 +115,25 @@ void IndexParts::RunSlice(const JobRef& job) {
                     [this, job] { EndSlice(job); });
 }
 
+// A paused shard may be waiting for the turn of any running job.
+bool IndexParts::YieldsToClients() {
+  const Instant now = env_.clock.Monotonic();
+  if (std::exchange(client_seen_, false)) yields_until_ = now + kPartYieldsFor;
+  return now < yields_until_ &&
+         std::ranges::none_of(jobs_, [](const auto& one) { return one.second->urgent; });
+}
+
 void IndexParts::EndSlice(const JobRef& job) {
-  if (!job->dropped && job->complete.ok() && !*job->complete) return RunSlice(job);
+  if (!job->dropped && job->complete.ok() && !*job->complete) {
+    if (!YieldsToClients()) return RunSlice(job);
+    const Duration pause = std::min(env_.clock.Monotonic() - job->slice_begun, kPartPauseMax);
+    pausing_.push_back(job);
+    env_.scheduler.After(pause, "index.pause", [this] {
+      RunSlice(pausing_.front());
+      pausing_.pop_front();
+    });
+    return;
+  }
   if (!job->dropped && job->complete.ok()) {
     job->part.set_end(job->writer->end());
     job->load = job->writer->TakeLoad();
@@ -132,6 +154,7 @@ void IndexParts::Wake(Job& job) {
 
 Completion<bool> IndexParts::WhenEnded(ShardId shard, bool urgent) {
   const JobRef& job = jobs_.at(shard);
+  job->urgent = job->urgent || urgent;
   if (urgent && std::erase(queue_, job) > 0) queue_.push_front(job);
   return job->waiters.emplace_back();
 }

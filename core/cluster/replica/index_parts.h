@@ -1,7 +1,8 @@
 // IndexParts: prepares the open parts of the indexes of a node's shards on workers, so that the
 // entry that ingests a part finds its load ready (ADR 0102).
 //
-// The shards take turns, and use at most half of the workers.
+// The shards take turns, and use at most half of the workers. While the node has clients, they use
+// them for half of the time.
 //
 // Deterministic thread only.
 #pragma once
@@ -28,6 +29,9 @@ class IndexParts {
   absl::Status Follow(ShardId shard);
   void Drop(ShardId shard);
 
+  // Is called for each read and write of a client.
+  void NoteClient() { client_seen_ = true; }
+
   // Waits for the open part. kCancelled if there is none, or it is dropped meanwhile.
   Task<absl::StatusOr<v1::IndexPart>> Await(ShardId shard);
   // The load for an entry that is the next to be applied. Null if that entry adds nothing.
@@ -47,12 +51,16 @@ class IndexParts {
   void StartQueued();
   void RunSlice(const JobRef& job);
   void EndSlice(const JobRef& job);
+  bool YieldsToClients();
   void Wake(Job& job);
 
   env::Env& env_;
   std::map<ShardId, JobRef> jobs_;
   std::deque<JobRef> queue_;
+  std::deque<JobRef> pausing_;  // between two slices; they count as running
   size_t running_ = 0;
+  bool client_seen_ = false;  // since the last slice
+  Instant yields_until_;
 };
 
 }  // namespace graphdb::cluster

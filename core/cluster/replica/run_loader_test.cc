@@ -65,21 +65,8 @@ class IngestingKv final : public storage::MemoryKv {
   Keys durable_;
 };
 
-class QuietMachine : public StateMachine {
- public:
-  absl::Status Apply(const raft::Entry&, env::KvBatch*) override { return absl::OkStatus(); }
-  void Advance(const raft::Entry&, env::KvBatch*) override {}
-  void Applied(const raft::Entry&) override {}
-  void BecameLeader(Term) override {}
-  void LostLeadership(Term) override {}
-  void ReadReady(raft::ReadId, LogIndex) override {}
-  void ReadFailed(raft::ReadId) override {}
-  std::vector<storage::KeyRange> OwnedRanges() const override { return {}; }
-  absl::Status Restored() override { return absl::OkStatus(); }
-};
-
 // A follower of stream 1 with an index on :A(n). The methods say whether the entry was accepted.
-class RunFollower final : StandingEnv, QuietMachine {
+class RunFollower final : StandingEnv, NotedMachine {
  public:
   RunFollower() {
     v1::ShardCommand command;
@@ -369,7 +356,7 @@ TEST(RunTest, TheEndOfTheCopyRemovesPiecesAndRefusesMore) {
   }));
 }
 
-class SlowLoadMachine final : public QuietMachine {
+class SlowLoadMachine final : public NotedMachine {
  public:
   bool NeedsLoad(const raft::Entry& entry) override { return entry.data == "load"; }
   Task<absl::StatusOr<PreparedLoad>> PrepareLoad(const raft::Entry&) override {

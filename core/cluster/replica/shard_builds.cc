@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/group_text.h"
 #include "core/base/threshold.h"
+#include "core/cluster/replica/entry_load.h"
 #include "core/cluster/replica/shard_host.h"
 #include "core/shard/index/build.h"
 
@@ -84,7 +85,11 @@ Task<std::optional<v1::BuildStep>> ShardHost::NextBuildStep() {
     co_return std::nullopt;
   }
   // After any other error the step is a batch, which makes progress or reports the damage.
-  if (part.ok()) *step.mutable_ingest_part() = *std::move(part);
+  if (!part.ok()) co_return step;
+  // This leaves little for the flush in the shard's pause, which also reports any failure.
+  EntryLoad load(env_, group_.group());
+  (co_await load.Flush()).IgnoreError();
+  *step.mutable_ingest_part() = *std::move(part);
   co_return step;
 }
 

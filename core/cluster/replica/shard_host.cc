@@ -93,6 +93,7 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witne
   if (request.has_control()) {
     AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
   }
+  if (request.has_read() && !request.read().for_copy()) parts_.NoteClient();
   const uint64_t id = ++last_request_;
   replies_.Insert(id, WithCopyChecks(options_, env_, group_, request, std::move(reply)));
   const std::optional<LogIndex> read_index =
@@ -226,6 +227,9 @@ void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 
 void ShardHost::Applied(const raft::Entry& entry) {
   const uint64_t revision = leader_.state().schema_revision;
+  if (result_.kind == v1::ShardCommand::kCommit || result_.kind == v1::ShardCommand::kPrepare) {
+    parts_.NoteClient();
+  }
   // Every replica begins a part at the entry that opens it. Whoever needs it repeats a failed read.
   if (result_.kind == v1::ShardCommand::kControl && result_.state_changed) {
     parts_.Follow(group_.group()).IgnoreError();

@@ -19,7 +19,7 @@
 
 namespace graphdb::cluster {
 
-class NotedMachine final : public StateMachine {
+class NotedMachine : public StateMachine {
  public:
   absl::Status Apply(const raft::Entry&, env::KvBatch*) override { return absl::OkStatus(); }
   void Advance(const raft::Entry&, env::KvBatch*) override {}
