@@ -1,6 +1,5 @@
 // ClientPace: makes a background copy leave room for clients, and lets it run at full speed while
-// there are none. Every transaction takes a timestamp, so the rate of timestamps shows whether any
-// node has clients.
+// there are none.
 //
 // Deterministic thread only.
 #pragma once
@@ -9,6 +8,7 @@
 #include <cstdint>
 
 #include "core/base/cover.h"
+#include "core/cluster/control/client_sensor.h"
 #include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::control {
@@ -43,14 +43,13 @@ class ClientPace {
 
   void Note(Timestamp sample, Instant now) {
     const auto elapsed_ms = static_cast<uint64_t>((now - sampled_at_).milliseconds());
-    busy_ = sampled_ != Timestamp() &&
-            sample.value() - sampled_.value() > kBusyTimestampsPerSecond * elapsed_ms / 1000;
-    sampled_ = sample;
+    clients_.Note(sample, kBusyTimestampsPerSecond * elapsed_ms / 1000, now);
+    busy_ = clients_.SeesClients(now);
     sampled_at_ = now;
   }
 
   const Context& context_;
-  Timestamp sampled_;
+  ClientSensor clients_;
   Instant sampled_at_;
   bool busy_ = false;
 };

@@ -141,6 +141,7 @@ Task<absl::StatusOr<Duration>> Stream::Round() {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply pulled,
                               co_await CallPrimary(ends_, std::move(request)));
   Note(pulled.state(), &primary_);
+  primary_.digest->NotePull(Timestamp(pulled.timestamp()));
   for (Completion<uint64_t>& fresh : arrived) readers_.push_back({fresh, pulled.timestamp()});
   GRAPHDB_CO_RETURN_IF_ERROR(co_await feed_.AfterPull(pulled, progress_.through()));
   const bool has_data = HasCopies(pulled);

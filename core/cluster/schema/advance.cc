@@ -13,6 +13,8 @@
 #include "core/cluster/schema/barriers.h"
 #include "core/cluster/schema/key_sets.h"
 #include "core/graph/schema_rules.h"
+#include "core/shard/index/build.h"
+#include "core/shard/records.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/property_constraints.h"
 #include "core/txn/client/uniqueness.h"
@@ -26,6 +28,25 @@ bool IsBuilt(const control::ControlReplies& replies, const std::string& name) {
   return std::none_of(replies.begin(), replies.end(), [&](const v1::ShardControlReply& shard) {
     return std::find(shard.unbuilt().begin(), shard.unbuilt().end(), name) != shard.unbuilt().end();
   });
+}
+
+// Asking the shards costs each a log entry. That is needless while an up-to-date replica of this
+// node shows that the index is waiting for a part.
+bool AwaitsLocalPart(const control::Context& context, const std::string& name) {
+  for (uint16_t number = 0; number < context.options.num_shards; ++number) {
+    const ShardId id(number);
+    const GroupHost* const replica = context.host.Group(id);
+    if (replica == nullptr || replica->leader_node() == kNoNode || replica->lag() != 0) continue;
+    const std::optional<v1::ShardStateRecord> state =
+        shard::GetRecord<v1::ShardStateRecord>(context.env.kv, "shard state", shard::StateKey(id))
+            .value_or(std::nullopt);
+    if (!state.has_value() || shard::FindOpenPart(state->indexes()) == nullptr) continue;
+    v1::ShardControlReply report;
+    if (shard::ReportSchema(context.env.kv, id, *state, &report).ok() && !IsBuilt({report}, name)) {
+      return true;
+    }
+  }
+  return false;
 }
 
 // The scan below cluster version 10. Each page is read at a timestamp of its own, so that the scan
@@ -100,7 +121,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
   if (index == nullptr || index->phase() == v1::INDEX_ONLINE ||
-      meta.cluster_version() < shard::kIndexClusterVersion) {
+      meta.cluster_version() < shard::kIndexClusterVersion || AwaitsLocalPart(context, name)) {
     co_return meta.schema();
   }
   const bool validates = index->phase() == v1::INDEX_VALIDATING;

@@ -11,6 +11,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
+#include "core/cluster/control/client_sensor.h"
 #include "core/cluster/schema/await.h"
 #include "core/cluster/schema/barriers.h"
 #include "core/cluster/schema/scan_pages.h"
@@ -25,12 +26,10 @@ using Stage = v1::ScanMark::Stage;
 
 constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
 constexpr size_t kClusterPageElements = 32'000;
-constexpr size_t kGentlePageElements = 1'000;  // of a shard while clients are active
+constexpr size_t kGentlePageElements = 500;  // of a shard while clients are active
 constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
 // The meta leader then turns to other constraints, and notices whether it still leads.
 constexpr Duration kScanTurn = Duration::Seconds(5);
-constexpr Duration kGentleFor = Duration::Seconds(1);
-constexpr Duration kGentlePauseMax = Duration::Milliseconds(50);
 constexpr uint64_t kBackgroundTimestamps = 2;  // that others may take in a page without clients
 
 // Rough shares of the time that a constraint takes.
@@ -44,25 +43,6 @@ std::vector<Stage> StagesOf(const v1::IndexDefinition& constraint) {
   if (constraint.unique() && !constraint.relationships()) stages.push_back(v1::ScanMark::KEYS);
   return stages;
 }
-
-// Tells whether clients are active anywhere in the cluster, from the timestamps that they take.
-class ClientSensor {
- public:
-  void Note(const ScannedPage& page, Instant now) {
-    const uint64_t own = std::max(last_.timestamps, page.timestamps) + kBackgroundTimestamps;
-    if (last_.read_at != Timestamp() && page.read_at.value() > last_.read_at.value() + own) {
-      active_until_ = now + kGentleFor;
-    }
-    measured_ = last_.read_at != Timestamp();
-    last_ = page;
-  }
-  bool IsActive(Instant now) const { return !measured_ || now < active_until_; }
-
- private:
-  ScannedPage last_;
-  bool measured_ = false;
-  Instant active_until_;
-};
 
 txn::TransactionLimits LimitsOfScan(const NodeOptions& options) {
   txn::TransactionLimits limits;
@@ -160,13 +140,14 @@ class Scan {
     mark_.set_percent(std::max(mark_.percent(), static_cast<uint32_t>(share * 100)));
   }
 
-  // While clients are active, a pause of its length follows each page. The pages are then small,
-  // except those of index keys, which only workers handle.
+  // While clients are active, a pause of its length follows each page, or each commit of keys. The
+  // pages are then small, except those of index keys, which only workers handle.
   txn::AsyncOr<ScannedPage> ReadPage() {
     const Instant begun = context_.router.Now();
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
-    request.gently = clients_.IsActive(begun) && !GRAPHDB_BUGGIFY("schema.scan_ignores_clients");
+    request.gently = (!clients_.measured() || clients_.SeesClients(begun)) &&
+                     !GRAPHDB_BUGGIFY("schema.scan_ignores_clients");
     const bool is_small = request.gently && mark_.stage() != v1::ScanMark::NEIGHBORS;
     const size_t share =
         is_small ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
@@ -184,8 +165,9 @@ class Scan {
     }
     if (!page.ok()) co_return page;
     const Instant now = context_.router.Now();
-    clients_.Note(*page, now);
-    if (request.gently && page->next.has_value()) {
+    const uint64_t before = std::exchange(page_timestamps_, page->timestamps);
+    clients_.Note(page->read_at, std::max(before, page->timestamps) + kBackgroundTimestamps, now);
+    if (request.gently && page->next.has_value() && mark_.stage() != v1::ScanMark::KEYS) {
       (void)co_await context_.router.Sleep(std::min(now - begun, kGentlePauseMax));
     }
     co_return page;
@@ -207,7 +189,8 @@ class Scan {
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
   std::optional<KeyPage> keys_ahead_;
-  ClientSensor clients_;
+  control::ClientSensor clients_;
+  uint64_t page_timestamps_ = 0;  // that the previous page has taken
   size_t unmarked_pages_ = 0;
 };
 

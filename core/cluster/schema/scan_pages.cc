@@ -179,8 +179,13 @@ txn::AsyncOr<KeyOutcome> CommitBatches(const PageRequest& request, const v1::Key
     auto commit =
         CommitBatch(request.manager, set, std::move(writers[shard.value()]), std::move(batch));
     if (request.gently) {
+      Router& router = request.context.router;
+      const Instant begun = router.Now();
       absl::StatusOr<KeyOutcome> outcome = co_await commit;
       ended.Resolve(std::move(outcome));
+      // A scan of one page is too short to disturb clients.
+      if (request.cursor.has_value())
+        (void)co_await router.Sleep(std::min(router.Now() - begun, kGentlePauseMax));
       continue;
     }
     Spawn(std::move(commit), [ended](absl::StatusOr<KeyOutcome> outcome) mutable {

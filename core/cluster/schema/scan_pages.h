@@ -19,6 +19,8 @@
 
 namespace graphdb::cluster::schema {
 
+inline constexpr Duration kGentlePauseMax = Duration::Milliseconds(50);
+
 // What it refers to outlives the page.
 struct PageRequest {
   const control::Context& context;
@@ -26,7 +28,7 @@ struct PageRequest {
   const v1::IndexDefinition& constraint;
   std::optional<std::string> cursor;  // unset for the first page
   uint32_t limit = 0;                 // of each shard
-  bool gently = false;                // it writes to one shard at a time, and does not read ahead
+  bool gently = false;                // it pauses after each commit, and does not read ahead
 };
 
 struct ScannedPage {
