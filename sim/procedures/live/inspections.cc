@@ -47,9 +47,9 @@ std::vector<v1::HoldInfo> MigrationHolds(LiveParts& parts, Side side) {
   return holds;
 }
 
-// Sends a request that must be refused if the migration stays in its epoch and phase.
-bool ExpectRefusal(LiveParts& parts, Side side, const BadRequest& bad) {
-  const v1::LiveState before = parts.watch.state();
+// Sends a request that must be refused if the migration stays in the epoch and phase of `before`.
+bool ExpectRefusal(LiveParts& parts, const v1::LiveState& before, Side side,
+                   const BadRequest& bad) {
   const std::optional<v1::ClientResponse> answer = parts.terminals.Admin(side, bad.request);
   const v1::LiveState& after = parts.watch.state();
   if (!answer || after.epoch() != before.epoch() || after.phase() != before.phase()) {
@@ -73,10 +73,10 @@ bool MisuseSides(LiveParts& parts) {
   BadRequest other_id = refusal("nothing was changed");
   other_id.request.mutable_read_only()->set_arbiter_lost("another");
   // A late copy of these would have an effect in another state.
-  if (parts.plan.late_percent != 0) return ExpectRefusal(parts, Side::kSource, other_id);
-  return ExpectRefusal(parts, Side::kCluster, stale) &&
-         ExpectRefusal(parts, Side::kCluster, elsewhere) &&
-         ExpectRefusal(parts, Side::kSource, other_id);
+  if (parts.plan.late_percent != 0) return ExpectRefusal(parts, state, Side::kSource, other_id);
+  return ExpectRefusal(parts, state, Side::kCluster, stale) &&
+         ExpectRefusal(parts, state, Side::kCluster, elsewhere) &&
+         ExpectRefusal(parts, state, Side::kSource, other_id);
 }
 
 // A comparison at the very timestamp at which the copy begins is accepted, once there is a copy.
@@ -141,7 +141,8 @@ bool MisuseCommands(LiveParts& parts) {
   const std::vector<BadRequest> all = MalformedRequests();
   Random random(StreamSeed(parts.deployment.seed(), "live.misuse", parts.history.size()));
   for (size_t i = 0; i < kBadRequestsAtOnce; ++i) {
-    if (!ExpectRefusal(parts, Side::kCluster, all[random.Below(all.size())])) return false;
+    const v1::LiveState state = parts.watch.state();
+    if (!ExpectRefusal(parts, state, Side::kCluster, all[random.Below(all.size())])) return false;
   }
   return MisuseSides(parts) && RecordEarliestComparison(parts) &&
          (random.Chance(1, 2) || MoveSource(parts));
