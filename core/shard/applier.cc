@@ -269,8 +269,9 @@ bool Applier::ValidateUniqueKeys(const Touched& touched, const KeyVersions& vers
   return true;
 }
 
-absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& part,
+absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& part,
                                        const Touched& touched, uint32_t own_kinds) {
+  const Timestamp start_ts(txn.start_ts());
   if (RefusesWrites(start_ts)) return false;
   if (!part.reserved_by().empty()) {
     Refuse(v1::VERDICT_CONFLICT, absl::StrCat("the data is reserved by ", part.reserved_by()));
@@ -280,7 +281,8 @@ absl::StatusOr<bool> Applier::Validate(Timestamp start_ts, const v1::TxnPart& pa
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
   LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
   if (part.builds_keys()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest, NewestKeyWrite(reader_, shard_));
+    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest,
+                             NewestForeignKeyWrite(reader_, shard_, txn.session()));
     options.keys_unchanged = newest <= start_ts;
   }
   GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
@@ -325,7 +327,7 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     return absl::DataLossError(
         absl::StrCat("commit at ", commit_ts.value(), " of a start at ", start_ts.value()));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(bool valid, Validate(start_ts, commit.part(), touched));
+  GRAPHDB_ASSIGN_OR_RETURN(bool valid, Validate(txn, commit.part(), touched));
   if (valid && commit_ts.value() <= state_.closed() && !GRAPHDB_MUTANT("rule-C2.close")) {
     Refuse(v1::VERDICT_CONFLICT, "the commit timestamp is closed");
     valid = false;
@@ -335,8 +337,10 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), nullptr);
     return absl::OkStatus();
   }
-  // A batch of a build changes no key's holder, so other batches need not conflict with it.
-  notes_key_write_ = !commit.part().builds_keys();
+  if (commit.part().builds_keys()) {
+    notes_key_write_ = false;
+    GRAPHDB_RETURN_IF_ERROR(NoteKeyBatch(reader_, shard_, txn.session(), commit_ts, batch_));
+  }
   for (const v1::TxnWrite* write : touched.writes) {
     GRAPHDB_RETURN_IF_ERROR(PutClientWrite(write->key(), commit_ts, write->tombstone(),
                                            write->value(), write->create()));
@@ -373,8 +377,7 @@ absl::Status Applier::Prepare(const v1::Prepare& prepare) {
   if (!AdmitPiece(prepare, before.has_value() ? &*before : nullptr, touched))
     return absl::OkStatus();
   const uint32_t own_kinds = before.has_value() ? before->kinds() : 0;
-  GRAPHDB_ASSIGN_OR_RETURN(const bool valid,
-                           Validate(start_ts, prepare.part(), touched, own_kinds));
+  GRAPHDB_ASSIGN_OR_RETURN(const bool valid, Validate(txn, prepare.part(), touched, own_kinds));
   if (!valid && prepare.home()) {
     PutRecord(txn, v1::TXN_ABORTED, Timestamp(), record.has_value() ? &*record : nullptr);
     if (before.has_value()) return DropIntents(start_ts, std::nullopt);

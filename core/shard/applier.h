@@ -57,8 +57,8 @@ class Applier {
   // verdict is set.
   absl::StatusOr<bool> Admit(const v1::TxnId& txn);
   // Rules T1 and T8; false: the verdict is set. `own_kinds`: the intents of earlier pieces.
-  absl::StatusOr<bool> Validate(Timestamp start_ts, const v1::TxnPart& part, const Touched& touched,
-                                uint32_t own_kinds = 0);
+  absl::StatusOr<bool> Validate(const v1::TxnId& txn, const v1::TxnPart& part,
+                                const Touched& touched, uint32_t own_kinds = 0);
   // Rules T1, X3 and X5: whether the ranges, the searches and the schema are still what they were.
   absl::StatusOr<bool> ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
                                         const Touched& touched, bool own_nodes);

@@ -1,5 +1,6 @@
 #include "core/shard/unique_keys.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -19,6 +20,35 @@ static_assert(graph::kIndexesMax <= kSetsPerRevision);
 
 std::string KeyWriteKey(ShardId shard) {
   return storage::ShardKey(storage::Tag::kShardMeta, shard, "key-write");
+}
+
+absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(KeyWriteKey(shard)));
+  if (!value.has_value()) return Timestamp();
+  if (value->size() != sizeof(uint64_t)) {
+    return absl::DataLossError("the timestamp of the newest unique key is malformed");
+  }
+  return Timestamp(LoadBig64(value->data()));
+}
+
+struct KeyBuilder {
+  uint64_t session = 0;
+  Timestamp newest;
+};
+
+std::string KeyBuilderKey(ShardId shard) {
+  return storage::ShardKey(storage::Tag::kShardMeta, shard, "key-builder");
+}
+
+absl::StatusOr<KeyBuilder> LastKeyBuilder(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value,
+                           reader.Get(KeyBuilderKey(shard)));
+  if (!value.has_value()) return KeyBuilder();
+  if (value->size() != 2 * sizeof(uint64_t)) {
+    return absl::DataLossError("the record of the newest batch of unique keys is malformed");
+  }
+  return KeyBuilder{LoadBig64(value->data()),
+                    Timestamp(LoadBig64(value->data() + sizeof(uint64_t)))};
 }
 
 }  // namespace
@@ -57,13 +87,23 @@ void FollowKeySets(const v1::Schema& schema, v1::IndexState* state) {
   state->mutable_key_generations()->Swap(&kept);
 }
 
-absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(KeyWriteKey(shard)));
-  if (!value.has_value()) return Timestamp();
-  if (value->size() != sizeof(uint64_t)) {
-    return absl::DataLossError("the timestamp of the newest unique key is malformed");
-  }
-  return Timestamp(LoadBig64(value->data()));
+absl::StatusOr<Timestamp> NewestForeignKeyWrite(const env::KvReader& reader, ShardId shard,
+                                                uint64_t session) {
+  GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest, NewestKeyWrite(reader, shard));
+  GRAPHDB_ASSIGN_OR_RETURN(const KeyBuilder last, LastKeyBuilder(reader, shard));
+  return last.session == session ? newest : std::max(newest, last.newest);
+}
+
+absl::Status NoteKeyBatch(const env::KvReader& reader, ShardId shard, uint64_t session,
+                          Timestamp ts, env::KvBatch* batch) {
+  if (GRAPHDB_MUTANT("rule-X7.notes-key-batches")) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const KeyBuilder last, LastKeyBuilder(reader, shard));
+  std::string value;
+  PutBig64(&value, session);
+  PutBig64(&value, std::max(ts, last.newest).value());
+  batch->Put(KeyBuilderKey(shard), std::move(value));
+  return last.session == session ? absl::OkStatus()
+                                 : NoteKeyWrite(reader, shard, last.newest, batch);
 }
 
 absl::Status NoteKeyWrite(const env::KvReader& reader, ShardId shard, Timestamp ts,

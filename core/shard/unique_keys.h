@@ -37,8 +37,12 @@ bool VouchesFor(const v1::IndexState& state, uint64_t generation);
 void FollowKeySets(const v1::Schema& schema, v1::IndexState* state);
 
 // From cluster version 10, a shard stores the highest timestamp at which it has written a unique
-// key, apart from one-shard batches of a build. A batch that began above it needs no lookups.
-absl::StatusOr<Timestamp> NewestKeyWrite(const env::KvReader& reader, ShardId shard);
+// key. A batch of a build that began above it needs no lookups. The batches of one session have
+// distinct keys, so they count only for other sessions, such as that of a former meta leader.
+absl::StatusOr<Timestamp> NewestForeignKeyWrite(const env::KvReader& reader, ShardId shard,
+                                                uint64_t session);
+absl::Status NoteKeyBatch(const env::KvReader& reader, ShardId shard, uint64_t session,
+                          Timestamp ts, env::KvBatch* batch);
 absl::Status NoteKeyWrite(const env::KvReader& reader, ShardId shard, Timestamp ts,
                           env::KvBatch* batch);
 

@@ -102,8 +102,31 @@ TEST(BuiltKeysTest, ABatchDoesNotHideAWriteOfAClientOrCountAsOne) {
   };
   ASSERT_EQ(machine.Commit(11, 12, Claim(1)), v1::VERDICT_DONE);
   ASSERT_EQ(machine.Commit(13, 14, batch_of(2)), v1::VERDICT_DONE);
-  EXPECT_EQ(NewestKeyWrite(machine.engine(), kShard).value(), Timestamp(12));
+  EXPECT_EQ(NewestForeignKeyWrite(machine.engine(), kShard, Machine::Id(13, 0).session()).value(),
+            Timestamp(12));
   EXPECT_EQ(machine.Commit(10, 15, batch_of(1)), v1::VERDICT_CONFLICT);
+}
+
+TEST(BuiltKeysTest, TheBatchesOfTwoBuildersConflict) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-X7.notes-key-batches", [] {
+    Machine machine;
+    v1::ShardCommand command;
+    command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+    machine.Run(command);
+    const auto build = [&](uint64_t session, uint64_t start, int64_t number) {
+      v1::OneShardCommit& commit = *command.mutable_commit();
+      *commit.mutable_txn() = Machine::Id(start, start);
+      commit.mutable_txn()->set_session(session);
+      *commit.mutable_part() = Claim(number);
+      commit.mutable_part()->mutable_writes(0)->set_create(false);
+      commit.mutable_part()->set_builds_keys(true);
+      commit.set_commit_ts(start + 10);
+      return machine.Run(command).verdict;
+    };
+    // The second conflict comes after the other builder has committed a batch of its own.
+    return build(1, 10, 1) == v1::VERDICT_DONE && build(2, 11, 1) == v1::VERDICT_CONFLICT &&
+           build(2, 12, 2) == v1::VERDICT_DONE && build(2, 13, 1) == v1::VERDICT_CONFLICT;
+  }));
 }
 
 TEST_F(UniqueKeysTest, ALargeWriteConflictsOnlyWithIntentsOnItsOwnKeys) {
