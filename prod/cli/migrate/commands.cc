@@ -32,11 +32,26 @@ void WarnOfFeedLoss(const v1::MigrationStatus& status, const Console& console) {
   if (status.has_feed_loss()) PrintError("warning: " + status.feed_loss().warning(), console);
 }
 
+// The end of a background build changes the schema too, so an operator cannot avoid this
+// cancellation. Released servers distinguish it only by its message.
+absl::StatusOr<v1::MigrateResponse> CallPastSchemaChanges(client::Client* client,
+                                                          const v1::MigrateRequest& request) {
+  constexpr int kSwitchAttemptsMax = 3;  // migration.switch_attempts_max
+  for (int attempt = 1;; ++attempt) {
+    absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
+    const bool cancelled =
+        (request.has_cutover() || request.has_rollback()) &&
+        absl::IsFailedPrecondition(response.status()) &&
+        absl::StrContains(response.status().message(), "indexes or constraints have just changed");
+    if (!cancelled || attempt == kSwitchAttemptsMax) return response;
+  }
+}
+
 ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outcome& outcome) {
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   if (request.has_finalize()) WarnAboutBackup(call, MigrationStep::kAfterCutover);
-  const absl::StatusOr<v1::MigrateResponse> response = CallMigrate(client, request);
+  const absl::StatusOr<v1::MigrateResponse> response = CallPastSchemaChanges(client, request);
   if (!response.ok()) {
     const ExitCode code = ReportUnanswered(response.status(), call.console());
     if (request.has_start() && absl::StrContains(response.status().message(), "reach the source")) {

@@ -106,6 +106,26 @@ class MigrateTest : public ::testing::Test {
   int64_t row_ = 1;  // the cluster's result of every query; 0: neither side has rows
 };
 
+TEST_F(MigrateTest, ASwitchIsRepeatedOnlyAfterAChangeOfTheSchema) {
+  std::vector<std::string> refusals;
+  cli_.node.meanwhile = [&] {
+    cli_.node.responses = {Answer(cli_.node.last_request)};
+    cli_.node.error.Clear();
+    if (refusals.empty()) return;
+    cli_.node.responses.clear();
+    cli_.node.error =
+        prod::MakeError(absl::StatusCode::kFailedPrecondition, v1::WRONG_STATE, refusals.back());
+    refusals.pop_back();
+  };
+  const std::string changed = "the primary's indexes or constraints have just changed";
+  refusals.assign(2, changed);
+  Expect({"rollback"}, kOk, "the source is the primary");
+  refusals.assign(3, changed);
+  Expect({"rollback"}, kRefused, changed);
+  refusals.assign(1, "it took more than 5000 ms");
+  Expect({"rollback"}, kRefused, "5000 ms");
+}
+
 TEST_F(MigrateTest, StatusShowsExactProgressAndEscapesText) {
   status().set_phase(v1::MIGRATION_BACKFILLING);
   status().set_keys_copied(99'999);
