@@ -206,6 +206,8 @@ TEST(MigrationCopyTest, ALargeCopyIsSplitWithoutLoss) {
   EXPECT_EQ(versions, copy.versions());
   EXPECT_EQ(retries, 20);
   EXPECT_EQ(oversized, 1);
+  EXPECT_EQ(live::SplitCopy(copy, SIZE_MAX, 40)->size(), 1u);
+  EXPECT_EQ(live::SplitCopy(copy, SIZE_MAX, 13)->size(), 4u);
 }
 
 TEST_F(AdminTest, ACountTakesTheTimeThatItNeeds) {

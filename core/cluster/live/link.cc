@@ -99,9 +99,10 @@ SideResult Link::Call(SourceName source, Side side, v1::SideRequest request) {
   co_return reply;
 }
 
-SideResult Link::Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard) {
+SideResult Link::Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard,
+                       size_t items_max) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> parts,
-                              SplitCopy(std::move(copy), kApplyBytesMax()));
+                              SplitCopy(std::move(copy), kApplyBytesMax(), items_max));
   v1::SideReply reply;
   for (size_t i = 0; i < parts.size() && !reply.refused(); ++i) {
     v1::SideRequest request;

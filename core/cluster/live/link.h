@@ -30,9 +30,10 @@ class Link {
 
   // One attempt. After a failure, the next call goes to the source's next address.
   SideResult Call(SourceName source, Side side, v1::SideRequest request);
-  // As Call, in as many parts as the size requires. Returns the reply to the last part, or the
-  // first that is refused.
-  SideResult Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard);
+  // As Call, in as many parts as the size and `items_max` require. Returns the reply to the last
+  // part, or the first that is refused.
+  SideResult Apply(SourceName source, Side side, v1::ApplyCopy copy, bool every_shard,
+                   size_t items_max);
   // Passes a client's request to the source. OK if the last response has arrived.
   Task<absl::Status> Forward(std::string addresses, v1::ClientRequest request,
                              OnResponse on_response, Backlog backlog = nullptr);

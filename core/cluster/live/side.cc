@@ -286,11 +286,13 @@ Task<absl::StatusOr<Timestamp>> RaiseAllocators(const Context& context, uint64_t
   co_return co_await context.router.GetTimestamp();
 }
 
-absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max) {
+absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max,
+                                                     size_t items_max) {
   constexpr size_t kTinyPartBytes = 256;
   if (GRAPHDB_BUGGIFY("live.tiny_parts")) bytes_max = kTinyPartBytes;
   std::vector<v1::ApplyCopy> parts;
-  if (copy.ByteSizeLong() <= bytes_max) {
+  // Each item takes at least a byte.
+  if (copy.ByteSizeLong() <= std::min(bytes_max, items_max)) {
     parts.push_back(std::move(copy));
     return parts;
   }
@@ -299,11 +301,13 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t 
   copy.clear_versions();
   copy.clear_retries();
   size_t bytes = 0;
+  size_t items = 0;
   const auto part_for = [&](size_t size) {
-    if (parts.empty() || bytes + size > bytes_max) {
+    if (parts.empty() || bytes + size > bytes_max || items == items_max) {
       parts.push_back(copy);
-      bytes = 0;
+      bytes = items = 0;
     }
+    ++items;
     bytes += size;
     return &parts.back();
   };

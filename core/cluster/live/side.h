@@ -27,7 +27,8 @@ Task<absl::StatusOr<Timestamp>> RaiseAllocators(const control::Context& context,
                                                 uint64_t timestamp_bound, uint64_t id_bound);
 
 // Divides `copy` into at least one part. A part exceeds `bytes_max` only if it has a single version
-// or retry record.
-absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max);
+// or retry record, and has at most `items_max` of those.
+absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t bytes_max,
+                                                     size_t items_max = SIZE_MAX);
 
 }  // namespace graphdb::cluster::live

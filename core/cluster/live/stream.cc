@@ -13,6 +13,10 @@ namespace {
 constexpr int kIdlePeriods = 4;
 constexpr Duration kReaderPause = Duration::Microseconds(500);
 constexpr Duration kHistoryStep = Duration::Seconds(1);
+// The follower looks up the predecessor of each version on its event loop, and in a large graph
+// that is a read from disk. A whole pull at once would delay its heartbeats until it lost its
+// leaderships.
+constexpr size_t kItemsPerApply = 512;
 
 bool Reaches(const v1::LogPosition& position, const v1::LogPosition& end) {
   if (position.next_size() != end.next_size()) return false;
@@ -97,8 +101,9 @@ Task<absl::StatusOr<v1::SideState>> Stream::Apply(v1::SideReply* read, bool ever
   copy.set_through(progress_.through());
   copy.set_collect_below(CollectBelow());
   copy.set_id_bound(id_bound_);
-  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply,
-                              co_await ApplyToFollower(ends_, std::move(copy), every_shard));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      v1::SideReply reply,
+      co_await ApplyToFollower(ends_, std::move(copy), every_shard, kItemsPerApply));
   unannounced_ = has_data;
   if (every_shard) {
     announced_at_ = Now();

@@ -34,11 +34,12 @@ SideResult CallFollower(StreamEnds ends, v1::SideRequest request) {
   co_return reply;
 }
 
-SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard) {
+SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard,
+                           size_t items_max) {
   copy.set_stream(ends.stream);
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      v1::SideReply reply,
-      co_await ends.link->Apply(ends.source, ends.follower, std::move(copy), every_shard));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply,
+                              co_await ends.link->Apply(ends.source, ends.follower, std::move(copy),
+                                                        every_shard, items_max));
   if (reply.refused()) co_return RoleChangedError();
   co_return reply;
 }

@@ -23,7 +23,8 @@ struct StreamEnds {
 
 SideResult CallPrimary(StreamEnds ends, v1::SideRequest request);
 SideResult CallFollower(StreamEnds ends, v1::SideRequest request);
-SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard);
+SideResult ApplyToFollower(StreamEnds ends, v1::ApplyCopy copy, bool every_shard,
+                           size_t items_max = SIZE_MAX);
 
 inline bool HasCopies(const v1::SideReply& read) {
   return !read.versions().empty() || !read.retries().empty();
