@@ -7,6 +7,20 @@
 #include "core/raft/codec.h"
 
 namespace graphdb::cluster {
+namespace {
+
+// The collector seeks in the engine for each key that it deletes, usually in a cold block.
+constexpr size_t kPutsPerDeletion = 8;
+
+size_t WorkOf(const env::KvBatch& batch) {
+  size_t work = 0;
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    work += op.kind == env::KvBatch::Kind::kPut ? 1 : kPutsPerDeletion;
+  }
+  return work;
+}
+
+}  // namespace
 
 void GroupHost::ApplyEntries(std::vector<raft::Entry> entries) {
   for (raft::Entry& entry : entries) {
@@ -37,7 +51,7 @@ absl::Status GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch)
 void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
   applied_.index = entry.index;
   applied_.term = entry.term;
-  applied_ops_ += batch.ops().size();
+  applied_ops_ += WorkOf(batch);
   absl::Status status;
   if (GRAPHDB_MUTANT("rule-L5.applied-with-data")) {
     env::KvBatch applied_only;

@@ -17,6 +17,15 @@ constexpr uint64_t kCollectStepPeriodsMax = 16;
 // The collector may be this many times as fast as the writers.
 constexpr uint64_t kCollectLead = 2;
 
+// All shards of a node share one event loop, so they divide the allowance by their slots.
+int64_t ShareOf(int64_t allowance, const storage::SlotSet& slots) {
+  int64_t owned = 0;
+  for (const storage::SlotRange& range : slots.ranges()) {
+    owned += range.last.value() - range.first.value() + 1;
+  }
+  return std::max<int64_t>(1, allowance * owned / int64_t{kSlotCount});
+}
+
 }  // namespace
 
 bool Collector::HasQueue() const {
@@ -55,7 +64,7 @@ void Collector::OnPeriod(bool busy) {
   // An allowance is saved up only while there is a backlog, and a debt lasts for one period.
   if (!IsDue() || !busy || allowance_ < 0) allowance_ = 0;
   busy_ = busy;
-  allowance_ += replica_.options().collect_entries_max;
+  allowance_ += ShareOf(replica_.options().collect_entries_max, replica_.state().slots);
   Propose();
 }
 
