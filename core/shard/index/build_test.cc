@@ -216,6 +216,21 @@ TEST(IndexBuildTest, AMarkLastsAsLongAsItsConstraintIsValidating) {
   EXPECT_EQ(ReadControlReply(kShard, shard.machine.engine())->scan_marks_size(), 0);
 }
 
+TEST(IndexBuildTest, AScanSurvivesTheEndOfAMigrationButNoSwitch) {
+  const auto stamp = [](v1::LiveMode mode, uint64_t epoch, uint64_t serves_from) {
+    v1::ShardControlReply shard;
+    shard.mutable_live()->set_serves_from(serves_from);
+    shard.mutable_live()->mutable_role()->set_migration_id("m");
+    shard.mutable_live()->mutable_role()->set_mode(mode);
+    shard.mutable_live()->mutable_role()->set_epoch(epoch);
+    return CopyStamp({shard});
+  };
+  const std::string after_cutover = stamp(v1::LIVE_PRIMARY, 3, 100);
+  EXPECT_EQ(stamp(v1::LIVE_NONE, 4, 100), after_cutover);
+  EXPECT_NE(stamp(v1::LIVE_FOLLOWER, 5, 100), after_cutover);
+  EXPECT_NE(stamp(v1::LIVE_PRIMARY, 7, 200), after_cutover);
+}
+
 TEST(IndexBuildTest, AMarkThatIsAppliedAfterAnImportIsNotResumed) {
   BuildingShard shard;
   shard.Declare(1, v1::INDEX_VALIDATING);

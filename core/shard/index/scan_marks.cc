@@ -46,8 +46,20 @@ std::string CopyStamp(absl::Span<const v1::ShardControlReply> shards) {
   for (const v1::ShardControlReply& shard : shards) {
     PutBig64(&states, shard.import().token());
     PutBig64(&states, static_cast<uint64_t>(shard.import().step()));
-    PutBytes(&states, shard.live().role().migration_id());
-    PutBig64(&states, shard.live().role().epoch());
+    const v1::LiveShard& live = shard.live();
+    PutBytes(&states, live.role().migration_id());
+    // A primary takes no copies, so `finalize` need not restart the scans that a cutover began.
+    // The timestamps tell whether the shard has been a follower in between.
+    const bool serves =
+        live.role().mode() == v1::LIVE_PRIMARY || live.role().mode() == v1::LIVE_NONE;
+    if (!serves) {
+      PutBig64(&states, live.role().epoch());
+      continue;
+    }
+    for (const uint64_t ts :
+         {live.serves_from(), live.serves_to(), live.through(), live.highest_stored()}) {
+      PutBig64(&states, ts);
+    }
   }
   std::string stamp;
   PutBig64(&stamp, KeyedHash128(Hash128(), states).low);

@@ -27,7 +27,7 @@ inline bool IsSameScan(const v1::ScanMark& a, const v1::ScanMark& b) {
 bool PutScanMark(const v1::Schema& schema, const v1::ScanMark& mark, v1::IndexState* state);
 void DropEndedScanMarks(const v1::Schema& schema, v1::IndexState* state);
 
-// 8 bytes that change with each step of an import and each role in a migration, on any shard.
+// 8 bytes that change with each step of an import and each switch of a migration, on any shard.
 std::string CopyStamp(absl::Span<const v1::ShardControlReply> shards);
 v1::ScanMark Stamped(v1::ScanMark mark, absl::string_view stamp);
 // The mark of the same scan as `scan`, without its stamp. Unset if it has another stamp.
