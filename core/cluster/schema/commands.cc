@@ -324,6 +324,7 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name, bool constraint) {
+    const std::string origin = schema.origin().SerializeAsString();
     for (Duration pause = kPauseFirst;; pause = std::min(pause * 2, kPauseMax)) {
       const v1::SchemaRequest* const own = OwnRequest(schema);
       if (own != nullptr && !own->failure().empty()) {
@@ -331,6 +332,11 @@ class Commands final : public cypher::SchemaCommands {
       }
       const v1::SchemaIndex* const index = FindIndex(schema, name);
       if (index == nullptr || (own != nullptr && index->created() != own->revision())) {
+        // A schema that was copied from the other side of a migration has its own revisions.
+        if (schema.has_origin() &&
+            (request_.retry || schema.origin().SerializeAsString() != origin)) {
+          co_return Unknown(absl::AbortedError("a migration or another statement has replaced it"));
+        }
         co_return CreationError(
             constraint,
             absl::StrCat("`", name, "` was dropped or refused before this statement had finished"));
