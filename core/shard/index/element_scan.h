@@ -24,6 +24,8 @@ namespace graphdb::shard {
 // The first byte of a cursor, which a position follows.
 inline constexpr char kByIndex = 'i';
 inline constexpr char kByElement = 'n';
+// By the index in descending order, below the position if there is one. Since cluster version 10.
+inline constexpr char kDownByIndex = 'd';
 inline constexpr absl::string_view kEndOfPositions = "\xff";
 
 struct SearchLimits {
@@ -103,6 +105,10 @@ class ElementScan {
   // `ranges` are of positions, sorted and disjoint.
   absl::StatusOr<std::string> Walk(const std::vector<storage::KeyRange>& ranges,
                                    absl::string_view from, MayVisit may_visit, TakeVisible take);
+
+  // The position at which about the last `entries` entries of the index in `range` begin, or
+  // `range.begin` if it has no more. Some of them may be dead.
+  absl::StatusOr<std::string> TailOf(const storage::KeyRange& range, size_t entries) const;
 
   std::string KeyOf(const VisibleEntry& entry) const;
   // Unset if the entry does not belong to the version that the timestamp sees. The element may lack

@@ -337,6 +337,42 @@ TEST_F(IndexTest, ASearchConflictsWithANodeThatLosesItsValue) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-X3.journals-old-values", [&] { return conflicts(true); }));
 }
 
+TEST_F(IndexTest, ADescendingSearchReadsOnlyTheEndOfTheIndex) {
+  Begin();
+  constexpr uint64_t kLive = 3000;
+  for (uint64_t id = 1; id <= 2 * kLive; ++id) m_.Commit(2 * id, 2 * id + 1, Put(id, "P", id * id));
+  uint64_t now = 20'000;
+  for (uint64_t id = kLive + 1; id <= 2 * kLive; ++id, now += 2)
+    m_.Commit(now, now + 1, Put(id, "Q", 0));
+  storage::DeadSpans spans;
+  CountingReader reader(m_.engine());
+  reader.spans = &spans;
+  const auto last = [&](size_t count, uint32_t page_size, uint64_t ts) {
+    StoredRead read;
+    v1::SearchNodes& search = read.search.emplace();
+    *search.mutable_filter() = AgeIs(0);
+    search.mutable_filter()->mutable_ranges(0)->set_end("\xff");
+    search.set_ordered(true);
+    search.set_limit(page_size);
+    Ids ids;
+    for (search.set_from("d"); ids.size() < count && !search.from().empty();) {
+      const v1::SearchResult page = Read(reader, read, ts).search();
+      for (const v1::ReadEntry& node : page.nodes()) ids.push_back(IdAt(node.key()).value());
+      search.set_from(page.resume());
+    }
+    return ids;
+  };
+  Ids all;
+  for (uint64_t id = kLive; id > 0; --id) all.push_back(id);
+  EXPECT_TRUE(HoldsAndIsGuarded("query.descending-resumes",
+                                [&] { return last(SIZE_MAX, 70, now) == all; }));
+  EXPECT_EQ(last(2, 2, 19'999), (Ids{2 * kLive, 2 * kLive - 1}));
+  EXPECT_EQ(last(SIZE_MAX, 2, 7), (Ids{3, 2, 1}));
+  reader.steps = 0;
+  EXPECT_EQ(last(2, 2, now), (Ids{kLive, kLive - 1}));
+  EXPECT_LT(reader.steps, kLive / 10);
+}
+
 TEST_F(IndexTest, TheFiltersOfAllPiecesAreIntents) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-X2.filters-of-all-pieces", [] {
     Machine machine;

@@ -26,6 +26,8 @@ constexpr Threshold kVisitsPerElement{"search-visits", 16};
 constexpr Threshold kTrigramsMax{"trigrams", 6};  // of a substring, whose lists are intersected
 // After this many matches in a row, the other lists cost more seeks than they save lookups.
 constexpr size_t kMatchesToTrust = 2;
+// A descending page is read in parts that double from this size, so that little is read in vain.
+constexpr size_t kFirstTailEntries = 16;
 
 const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilter& filter,
                                v1::ShardIndex::Entries entries) {
@@ -113,6 +115,29 @@ class Page {
     return std::move(result_);
   }
 
+  // As Collect, from the last entry to the first.
+  absl::StatusOr<v1::SearchResult> CollectDownward(const v1::ShardIndex& index,
+                                                   std::vector<storage::KeyRange> ranges) && {
+    ElementScan scan(context_, search_.filter().relationships(), search_.filter().label(), &index);
+    std::string end(PositionOfCursor(search_.from()));
+    if (end.empty()) end = std::string(kEndOfPositions);
+    size_t entries = std::min(kFirstTailEntries, context_.limits.elements_max);
+    const size_t entries_max = context_.limits.elements_max + storage::DeadKeysPerPage();
+    for (; !ranges.empty(); ranges.pop_back()) {
+      const storage::KeyRange& range = ranges.back();
+      for (end = std::min(end, range.end); range.begin < end;) {
+        if (entries > entries_max || !MayVisit()) {
+          result_.set_resume(CursorAt(mode_, end));
+          return std::move(result_);
+        }
+        GRAPHDB_ASSIGN_OR_RETURN(std::string begin, scan.TailOf({range.begin, end}, entries));
+        if (begin != range.begin) entries *= 2;
+        GRAPHDB_ASSIGN_OR_RETURN(end, TakeDownward(scan, {std::move(begin), end}));
+      }
+    }
+    return std::move(result_);
+  }
+
   absl::StatusOr<v1::SearchResult> CollectByTrigrams(const v1::ShardIndex& index) && {
     GRAPHDB_COVER("shard.search_by_trigrams");
     TrigramLists lists(context_, index, search_.substring());
@@ -144,6 +169,27 @@ class Page {
     const SearchLimits& limits = context_.limits;
     return static_cast<size_t>(result_.nodes_size()) < limits.elements_max &&
            visits_++ < limits.elements_max * kVisitsPerElement() && bytes_ < limits.bytes_max;
+  }
+
+  // Returns the position from which on it has taken all of `tail`.
+  absl::StatusOr<std::string> TakeDownward(ElementScan& scan, const storage::KeyRange& tail) {
+    std::vector<std::pair<std::string, std::string>> live;  // position and key
+    const auto list = [&](const VisibleEntry& entry) -> absl::Status {
+      std::string key = scan.KeyOf(entry);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto record, scan.RecordOf(entry, key));
+      if (record.has_value()) live.emplace_back(entry.position, std::move(key));
+      return absl::OkStatus();
+    };
+    GRAPHDB_RETURN_IF_ERROR(scan.Walk({tail}, "", [] { return true; }, list).status());
+    VersionReader versions(context_.reader, TagOfElements(search_.filter().relationships()));
+    for (; !live.empty(); live.pop_back()) {
+      const auto& [position, key] = live.back();
+      GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, context_.ts));
+      if (version.has_value()) GRAPHDB_RETURN_IF_ERROR(Take(key, *version));
+      if (live.size() == 1 || MayVisit()) continue;
+      return GRAPHDB_MUTANT("query.descending-resumes") ? tail.begin : position;
+    }
+    return tail.begin;
   }
 
   absl::StatusOr<bool> Wants(const std::string& key, absl::string_view record) const {
@@ -193,7 +239,8 @@ bool IsWellFormed(const v1::TermSearch& search) {
 
 absl::Status CheckSearch(const v1::SearchNodes& search) {
   const std::string& from = search.from();
-  if (!from.empty() && from[0] != kByIndex && (from[0] != kByElement || search.ordered())) {
+  const char other_mode = search.ordered() ? kDownByIndex : kByElement;
+  if (!from.empty() && from[0] != kByIndex && from[0] != other_mode) {
     return absl::InvalidArgumentError("the cursor of a search is malformed");
   }
   if (!search.filter().hashes().empty()) {
@@ -229,7 +276,7 @@ absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
     if (trigrams != nullptr) return Page(context, search, kByElement).CollectByTrigrams(*trigrams);
   }
   const v1::ShardIndex* const index = IndexFor(context, filter, v1::ShardIndex::VALUES);
-  const bool by_index = from.empty() ? index != nullptr || search.ordered() : from[0] == kByIndex;
+  const bool by_index = from.empty() ? index != nullptr || search.ordered() : from[0] != kByElement;
   if (!by_index) {
     return Page(context, search, kByElement)
         .Collect(nullptr, PositionsOf(SlotsOf(context.state).ranges()));
@@ -239,6 +286,9 @@ absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
   if (index == nullptr) return missing;
   std::vector<storage::KeyRange> ranges;
   for (const v1::KeyRange& range : filter.ranges()) ranges.push_back({range.begin(), range.end()});
+  if (!from.empty() && from[0] == kDownByIndex) {
+    return Page(context, search, kDownByIndex).CollectDownward(*index, std::move(ranges));
+  }
   return Page(context, search, kByIndex).Collect(index, ranges);
 }
 

@@ -28,6 +28,9 @@ constexpr Threshold kOwnNodesPerStep{"own-step-nodes", 2'000};
 bool IsInPage(absl::string_view entry, absl::string_view key, absl::string_view from,
               absl::string_view to) {
   if (from.empty() && to.empty()) return true;
+  if (!from.empty() && from[0] == shard::kDownByIndex) {
+    return (from.size() == 1 || entry < from.substr(1)) && (to.empty() || entry >= to.substr(1));
+  }
   if ((from.empty() ? to : from)[0] == shard::kByElement) entry = shard::PositionOfKey(key);
   return (from.empty() || entry >= from.substr(1)) && (to.empty() || entry < to.substr(1));
 }
@@ -210,7 +213,11 @@ AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
   if (!search.properties.empty() && filter.ranges().empty()) co_return page;
   GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
   if (search.ordered) {
-    std::string from = cursor.value_or(std::string(1, shard::kByIndex));
+    if (search.descending && client_.ClusterVersion() < shard::kIntegrityClusterVersion) {
+      co_return absl::NotFoundError("the shards cannot read an index in descending order yet");
+    }
+    const char mode = search.descending ? shard::kDownByIndex : shard::kByIndex;
+    std::string from = cursor.value_or(std::string(1, mode));
     co_return co_await FindInOrder(std::move(read), std::move(from));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PartCursors cursors, CursorsOf(cursor));
@@ -232,9 +239,11 @@ AsyncOr<ElementPage> ElementSearcher::FindInOrder(v1::ReadRequest read, std::str
   GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors, CursorsOf(std::nullopt));
   for (auto& [shard, cursor] : cursors) cursor = from;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results, co_await AskParts(client_, read, cursors));
+  const bool descending = from[0] == shard::kDownByIndex;
   std::string to;
   for (const auto& [shard, result] : results) {
-    if (!result.resume().empty() && (to.empty() || result.resume() < to)) to = result.resume();
+    const bool ends_first = descending ? result.resume() > to : result.resume() < to;
+    if (!result.resume().empty() && (to.empty() || ends_first)) to = result.resume();
   }
   const auto in_page = [&](absl::string_view entry, absl::string_view key) {
     return IsInPage(entry, key, from, to);
@@ -247,6 +256,7 @@ AsyncOr<ElementPage> ElementSearcher::FindInOrder(v1::ReadRequest read, std::str
     return !in_page(EntryOf(key, node, "", properties), key);
   });
   SortByValues(properties, &page.nodes);
+  if (descending) std::reverse(page.nodes.begin(), page.nodes.end());
   if (!to.empty()) page.next = std::move(to);
   co_return page;
 }

@@ -70,6 +70,8 @@ struct ElementSearch {
   bool relationships = false;  // it finds those of the type `label`; not with `ordered`
   // Elements may be left out if their only property of `properties` does not contain it.
   std::string substring = {};
+  // Reverses the order of `ordered`. kNotFound at the first page if the shards cannot do that.
+  bool descending = false;
 };
 // Sets `values` and `ranges`. Repeated values are dropped.
 void SetValues(std::vector<graph::ExactValue> values, ElementSearch* search);
