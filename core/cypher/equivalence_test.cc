@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cypher/testing/memory_image.h"
+#include "core/cypher/testing/memory_spill.h"
 #include "core/cypher/testing/run_query.h"
 #include "core/env/random.h"
 #include "gtest/gtest.h"
@@ -42,7 +43,12 @@ const std::map<std::string, std::vector<std::string>>& Grammar() {
         "%.@key; IN [@value;, @value;, @value;]", "%.@key; STARTS WITH @prefix;",
         "%.@key; IS NOT NULL", "%.@key; IS NULL", "%:A", "(%.p = 1 OR %.q > 1)",
         "%.p = @value; AND %.q @op; @value;", "%.p IN [0, 1, 1.0, x] AND %.q IS NOT NULL",
-        "%.@key; @op; a.@key;", "(%)@hop;()", "NOT exists { (%)@open;(:B) }"}},
+        "(@branch; OR @branch; OR (@branch; OR %.i = a.i))", "(@branch; OR @branch;)",
+        "[%.@key;] = [a.@key;]", "%.@key; @op; a.@key;", "(%)@hop;()",
+        "NOT exists { (%)@open;(:B) }"}},
+      {"branch",
+       {"%.@key; = @value;", "%.@key; @op; @value;", "%.p IN [@small;, 'a']",
+        "%.p = @small; AND %.q @op; @stored;", "%.q STARTS WITH @prefix;"}},
       {"prefix", {"'a'", "''", "'" + kLong + "'", "1"}},
       {"where", {"", " WHERE @v;@test;", " WHERE @v;@test; AND @v;@test;"}},
       {"where_a", {"", " WHERE @a;@test;", " WHERE @a;@test; AND @test;"}},
@@ -61,7 +67,9 @@ const std::map<std::string, std::vector<std::string>>& Grammar() {
        {"RETURN a", "RETURN a.i, a.p", "RETURN count(*)", "RETURN count(a), count(a.p)",
         "RETURN a.i % 3, sum(a.i), avg(a.i), min(a.i)", "RETURN count(DISTINCT a.q)",
         "RETURN DISTINCT labels(a)", "RETURN a ORDER BY a.i @down; LIMIT @small;",
-        "WITH a ORDER BY a.p LIMIT 4 RETURN @same;",
+        "RETURN min(a.i), max(a.i)", "WITH {p: max(a.p)} AS a RETURN @same;",
+        "WITH a ORDER BY a.p DESC, a.q DESC LIMIT 3 RETURN @same;",
+        "WITH a ORDER BY a.p @down; LIMIT 4 RETURN @same;",
         "WITH a ORDER BY a.p, a.q LIMIT 3 RETURN @same;",
         "WITH a ORDER BY a.p SKIP 2 LIMIT 20 RETURN @same;",
         "RETURN CASE WHEN a.p IN [1, 'a'] THEN -a.i ELSE a['i'] END"}},
@@ -262,6 +270,7 @@ std::string Outcome(MemoryGraph graph, const std::string& text, RunOptions optio
 TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
   constexpr uint64_t kGraphs = 150;
   constexpr int kStatements = 40;
+  MemorySpill space;
   std::string plans;
   for (uint64_t seed = 1; seed <= kGraphs; ++seed) {
     Generator generator(seed);
@@ -286,6 +295,8 @@ TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
       options.prepare.catalog = &catalog;
       options.execute.limits.batch_rows = generator.Below(2) == 0 ? 3 : 1024;
       options.execute.limits.adjacency_bytes_max = uint64_t{1} << (5 + generator.Below(9));
+      const EarlySpills early(size_t{1} << generator.Below(20));
+      options.execute.spill = &space;
       const std::string plan = (*Prepare(text, options.prepare))->Describe();
       ASSERT_EQ(Outcome(graph, text, options), expected) << "seed " << seed << ": " << text << "\n"
                                                          << plan;
@@ -295,9 +306,10 @@ TEST(EquivalenceTest, ResultsDoNotDependOnThePlan) {
   for (const char* feature :
        {"IndexSeek", "IndexScan", " IN", "STARTS WITH", "ordered", "NodeCount", "RelationshipCount",
         "MergeAggregates", "> Top", "Reach ", "ReachInto", "from both ends", "distinct ends",
-        "AllShortestPaths", "by increasing length"}) {
+        "AllShortestPaths", "by increasing length", "UnionSeek", "descending", "HashJoin"}) {
     EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
   }
+  EXPECT_GT(space.sorters, 100);
 }
 
 TEST(EquivalenceTest, ResultsDoNotDependOnTheKindsOfIndexes) {
@@ -365,6 +377,7 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
   std::string plans;
   int tasks = 0;
   int incomplete_images = 0;
+  MemorySpill space;
   for (uint64_t seed = 1; seed <= kGraphs; ++seed) {
     Generator generator(seed);
     MemoryGraph graph = RandomGraph(generator);
@@ -403,6 +416,8 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
       options.execute.limits.adjacency_bytes_max = uint64_t{1} << (8 + generator.Below(12));
       options.prepare.limits.task_rows = options.execute.limits.task_rows = 1;
       if (generator.Below(2) == 0) RunTasksInTurn(seed, &tasks, &options.execute);
+      const EarlySpills early(size_t{1} << generator.Below(30));
+      options.execute.spill = &space;
       std::string plan;
       const std::string outcome = Outcome(graph, text, options, &plan);
       ASSERT_EQ(outcome, expected) << "seed " << seed << ": " << text << "\n" << plan;
@@ -416,6 +431,7 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
     EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
   }
   EXPECT_GT(tasks, 1000);
+  EXPECT_GT(space.sorters, 100);
   EXPECT_GT(incomplete_images, 10);
 }
 

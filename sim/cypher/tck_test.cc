@@ -5,6 +5,7 @@
 
 #include <optional>
 
+#include "core/cypher/testing/memory_spill.h"
 #include "sim/cypher/test_cluster.h"
 #include "tools/tck/suite.h"
 
@@ -43,6 +44,7 @@ class SimulatedBackend final : public cypher::ClientBackend {
           [this](cluster::NodeOptions* node) {
             node->procedures = procedures();
             node->tuning = {};
+            node->tuning.batch_rows = options_.knobs.batch_rows;
           },
           shape_);
     }
@@ -114,6 +116,13 @@ void ExpectEveryCasePasses(ClusterShape shape, RunOptions options = {}) {
 
 TEST(SimulatedTckTest, EveryCasePassesOnOneShard) {
   ExpectEveryCasePasses({.nodes = 1, .shards = 1}, WithReadCache());
+}
+
+TEST(SimulatedTckTest, EveryCasePassesWithSpills) {
+  RunOptions options = WithReadCache();
+  options.knobs.batch_rows = 1;
+  const cypher::EarlySpills early(1);
+  ExpectEveryCasePasses({.nodes = 1, .shards = 1}, options);
 }
 
 TEST(SimulatedTckTest, EveryCasePassesOnNineShards) { ExpectEveryCasePasses({}); }

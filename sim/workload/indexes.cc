@@ -73,6 +73,18 @@ constexpr Statement kStatements[] = {
     {kOneInOrder, false,
      "MATCH (n:<L>) WHERE n.tag IS NOT NULL AND n.tag + 0 = <A> WITH n ORDER BY n.tag LIMIT 1 "
      "RETURN count(n)"},
+    {kOneInOrder, false,
+     "MATCH (n:<L>) WHERE n.key >= 0 AND n.tag + 0 = <A> WITH n ORDER BY n.key DESC LIMIT 1 "
+     "RETURN count(n)"},
+    {kKeysInOrder, false,
+     "MATCH (n:<L>) WHERE n.key IS NOT NULL WITH n ORDER BY n.key DESC LIMIT 9 "
+     "WITH collect(n.key) AS keys UNWIND reverse(keys) AS key RETURN key"},
+    {kCount, false,
+     "MATCH (n:<L>) WITH min(n.key) AS low, max(n.key) AS high "
+     "MATCH (n:<L>) WHERE low <= n.key + 0 <= high RETURN count(n)"},
+    // The branches overlap, and each node has its own key.
+    {kCount, false, "MATCH (n:<L>) WHERE n.tag = <A> OR n.duty = 0 OR n.duty = 1 RETURN count(n)"},
+    {kCount, false, "MATCH (a:<L>), (b:<L>) WHERE a.key + 1 = b.key + 1 RETURN count(*)"},
     // A search meets writes that do not search themselves, which the oracle `transactions` judges.
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> SET f:<L>Flag"},
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> REMOVE f:<L>Flag"},

@@ -56,6 +56,11 @@ absl::Status Reservation::Hold(Part part, uint64_t bytes) {
   return absl::OkStatus();
 }
 
+uint64_t Reservation::Spare() const {
+  const uint64_t limit = budget_.LimitFor(UINT64_MAX);
+  return limit - std::min(limit, budget_.reserved());
+}
+
 void Reservation::ReleaseAll() {
   budget_.Add(-static_cast<int64_t>(reserved_));
   parts_ = {};

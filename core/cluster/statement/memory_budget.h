@@ -50,6 +50,8 @@ class Reservation {
   // Must be called at the end. The destructor does not, because it may run after the node's.
   void ReleaseAll();
 
+  // By how much a large request could grow now.
+  uint64_t Spare() const;
   uint64_t bytes() const { return reserved_; }
   uint64_t peak() const { return peak_; }
   // The highest sum of all reservations that this one has brought about.

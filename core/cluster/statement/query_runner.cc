@@ -132,6 +132,7 @@ class QueryRun {
   const std::shared_ptr<const cypher::Plan> plan_;
   QueryHooks hooks_;
   statement::ResultStream results_;
+  statement::WorkerSpillSpace spill_{statement_};
   cypher::DatumMap parameters_;
   size_t request_bytes_ = 0;  // of the text and the parameters, in an open transaction
   txn::TransactionManager* manager_ = nullptr;  // of its own transaction; set by Run
@@ -231,6 +232,7 @@ cypher::ExecuteOptions QueryRun::Options() {
     options.new_snapshot = [this] { return snapshots_.Open(*manager_, statement_, LargeRead()); };
   }
   options.catalog = hooks_.catalog;
+  options.spill = &spill_;
   options.sleep = [this](Duration duration) { return Sleep(duration); };
   options.yield = [this] { return Yield(); };
   options.yield_now = [this] { return MustSend() || statement_.SliceIsOver(); };

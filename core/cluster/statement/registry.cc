@@ -52,7 +52,8 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
       last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
-  const auto entry = std::make_shared<Entry>(env_, budget_, std::move(client));
+  const auto entry =
+      std::make_shared<Entry>(env_, budget_, options_.min_free_bytes, std::move(client));
   entry->number = ++last_number_;
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();

@@ -18,8 +18,8 @@ constexpr Duration kProgressReportPeriod = Duration::Seconds(1);
 
 }  // namespace
 
-Statement::Statement(env::Env& env, MemoryBudget& budget, Client client)
-    : env_(env), client_(std::move(client)), memory_(budget) {
+Statement::Statement(env::Env& env, MemoryBudget& budget, uint64_t min_free_bytes, Client client)
+    : env_(env), min_free_bytes_(min_free_bytes), client_(std::move(client)), memory_(budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
   batches_.set_incomplete(client_.retry);
@@ -40,6 +40,29 @@ void Statement::Move(std::coroutine_handle<> coroutine) {
         on_worker_ = false;
         std::exchange(returning_, nullptr).resume();
       });
+}
+
+absl::StatusOr<std::unique_ptr<env::Sorter>> Statement::NewSorter(size_t memory_bytes) {
+  if (absl::Status room = CheckSpill(0); !room.ok()) return room;
+  std::unique_ptr<env::Sorter> sorter = env_.kv.NewSorter(memory_bytes);
+  if (sorter == nullptr) return absl::UnimplementedError("this node has no temporary files");
+  return sorter;
+}
+
+// Temporary files must never bring the node to the point at which it refuses writes. A statement
+// also leaves as much of the remaining space to others as it takes.
+absl::Status Statement::CheckSpill(uint64_t bytes) {
+  const uint64_t free = env_.disk.FreeBytes();
+  const uint64_t kept = 2 * min_free_bytes_;
+  if (free <= kept) {
+    return absl::UnavailableError(absl::StrCat(
+        "the disk has no room for temporary files: ", free >> 20,
+        " MiB are free, and they must leave twice storage.min_free; free some disk space"));
+  }
+  if (bytes <= free - kept) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "limit query.spill_bytes_max (half of the spare disk space) is exceeded by ", bytes >> 20,
+      " MiB of temporary files; narrow the statement, or free some disk space"));
 }
 
 Task<bool> Statement::Pause(Duration duration) {

@@ -54,7 +54,8 @@ class Statement {
     const bool to_worker_;
   };
 
-  Statement(env::Env& env, MemoryBudget& budget, Client client);
+  // `min_free_bytes` is storage.min_free.
+  Statement(env::Env& env, MemoryBudget& budget, uint64_t min_free_bytes, Client client);
 
   // Own thread.
   Hop ToWorker() { return {*this, true}; }
@@ -66,6 +67,10 @@ class Statement {
   bool SliceIsOver() const { return on_worker_ && env_.workers->SliceIsOver(); }
   Reservation& memory() { return memory_; }
   const std::string& user() const { return client_.user; }
+
+  // These two are as in cypher::SpillSpace.
+  absl::StatusOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes);
+  absl::Status CheckSpill(uint64_t bytes);
 
   // Lets other events of the loop run.
   Task<bool> Pause(Duration duration);
@@ -125,6 +130,7 @@ class Statement {
   void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
 
   env::Env& env_;
+  const uint64_t min_free_bytes_;
   Client client_;
   Reservation memory_;
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();

@@ -245,6 +245,22 @@ Task<bool> NoteRead(Statement& statement) {
 
 }  // namespace
 
+AsyncOr<std::unique_ptr<env::Sorter>> WorkerSpillSpace::NewSorter(size_t memory_bytes) {
+  co_await statement_.ToLoop();
+  absl::StatusOr<std::unique_ptr<env::Sorter>> sorter = statement_.NewSorter(memory_bytes);
+  co_await statement_.ToWorker();
+  co_return sorter;
+}
+
+// Ends on a worker even with an error, because removing a large file takes long.
+Task<absl::Status> WorkerSpillSpace::CheckDisk(uint64_t bytes) {
+  co_await statement_.ToLoop();
+  absl::Status status = statement_.CheckSpill(bytes);
+  statement_.NoteProgress();
+  co_await statement_.ToWorker();
+  co_return status;
+}
+
 AfterReads CountAsProgress(Statement& statement) {
   return [&statement](size_t) { return NoteRead(statement); };
 }

@@ -13,6 +13,7 @@
 
 #include "core/cluster/statement/baton.h"
 #include "core/cluster/statement/statement.h"
+#include "core/cypher/api/query.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/txn/client/graph_transaction.h"
 
@@ -34,5 +35,17 @@ std::unique_ptr<txn::GraphTransaction> Adapt(Statement& statement, txn::GraphTra
 std::unique_ptr<cypher::SchemaCommands> Adapt(Statement& statement, cypher::SchemaCommands* inner);
 std::unique_ptr<cypher::TransactionCommands> Adapt(Statement& statement,
                                                    cypher::TransactionCommands* inner);
+
+class WorkerSpillSpace final : public cypher::SpillSpace {
+ public:
+  explicit WorkerSpillSpace(Statement& statement) : statement_(statement) {}
+
+  txn::AsyncOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes) override;
+  Task<absl::Status> CheckDisk(uint64_t bytes) override;
+  uint64_t SpareMemory() override { return statement_.memory().Spare(); }
+
+ private:
+  Statement& statement_;
+};
 
 }  // namespace graphdb::cluster::statement

@@ -15,7 +15,7 @@
 //   3. Rows reach the sink only while Execute runs; on error the rows given so
 //      far are void.
 //   4. Memory in use stays below Limits::memory_bytes_max or the statement
-//      fails with that name.
+//      fails with that name. The buffers of its sorters come on top of that.
 //
 // Errors: error.h says which; what the transaction returns passes unchanged.
 //
@@ -44,7 +44,8 @@
 
 namespace graphdb::env {
 class CsvFiles;
-}
+class Sorter;
+}  // namespace graphdb::env
 
 namespace graphdb::image {
 struct GraphImage;
@@ -194,6 +195,18 @@ class ParallelTask {
   virtual absl::Status AfterStep() = 0;
 };
 
+// Where a statement keeps the rows that do not fit into its memory. Each call may change the thread
+// on which the statement runs, and the methods of a sorter may be called only after a yield.
+class SpillSpace {
+ public:
+  virtual ~SpillSpace() = default;
+  virtual txn::AsyncOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes) = 0;
+  // Fails if the statement's sorters may not hold so much.
+  virtual Task<absl::Status> CheckDisk(uint64_t bytes) = 0;
+  // By how much ExecuteOptions::hold_memory would let the statement grow now.
+  virtual uint64_t SpareMemory() = 0;
+};
+
 struct ExecuteOptions {
   Limits limits;
   // The graph as of the transaction's timestamp. Required exactly if the plan is for an image.
@@ -210,6 +223,7 @@ struct ExecuteOptions {
   // If set, it is told the bytes that the statement holds or is about to hold. An error ends the
   // statement.
   std::function<absl::Status(size_t bytes)> hold_memory;
+  SpillSpace* spill = nullptr;  // null: all rows stay in memory
   // What the values that expressions build for one row may take together.
   size_t building_bytes_max = SIZE_MAX;
   // If set, it is called in the middle of expressions, each time that they have done at least

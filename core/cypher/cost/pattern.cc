@@ -81,6 +81,30 @@ bool IsOperand(const Expr& expr) {
          (expr.kind == ExprKind::kProperty && IsVariable(*expr.args[0]));
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+void AppendOr(const Expr& test, std::vector<const Expr*>& to) {
+  if (test.kind != ExprKind::kOr) return to.push_back(&test);
+  for (const ExprPtr& arg : test.args) AppendOr(*arg, to);
+}
+
+// Whether it tests an operand against a parameter or a list of operands.
+bool IsPlainIn(const Expr& test) {
+  if (test.kind != ExprKind::kIn || !IsOperand(*test.args[0])) return false;
+  const Expr& list = *test.args[1];
+  const auto is_operand = [](const ExprPtr& item) { return IsOperand(*item); };
+  return IsOperand(list) ||
+         (list.kind == ExprKind::kList && std::ranges::all_of(list.args, is_operand));
+}
+
+// Whether it reads no variable but the one in `slot`, and so is the same for all rows.
+bool ReadsOnly(const Expr& expr, int slot) {
+  if (IsVariable(expr)) return expr.slot == slot;
+  return expr.pattern == nullptr && expr.subquery == nullptr && expr.kind != ExprKind::kOuter &&
+         std::all_of(expr.args.begin(), expr.args.end(), [slot](const ExprPtr& arg) {
+           return arg == nullptr || ReadsOnly(*arg, slot);
+         });
+}
+
 class Collector {
  public:
   Pattern Collect(const std::vector<PatternPart>& parts, bool derives) {
@@ -95,6 +119,7 @@ class Collector {
                             [](const Expr* term) { return !Guards(*term); });
       for (const Expr* term : terms) {
         Add(nullptr, term);
+        if (term->kind == ExprKind::kOr) NoteDisjunction(*term, pattern_.conjuncts.back().needs);
         if (derives && term->kind == ExprKind::kOr && !Draws(*term) && !Guards(*term))
           Derive(*term);
       }
@@ -146,6 +171,36 @@ class Collector {
       if (pattern_.conjuncts.back().needs != pattern_.conjuncts[original].needs) continue;
       pattern_.conjuncts[original].alternatives = terms.size();
       pattern_.conjuncts.pop_back();
+    }
+  }
+
+  // Empty if the branch may fail.
+  static std::vector<NodeTest> TestsOfBranch(const Expr& branch, int slot) {
+    Collector own;
+    own.places_[slot] = 0;
+    own.pattern_.nodes.emplace_back().slot = slot;
+    std::vector<const Expr*> terms;
+    AppendAnd(&branch, terms);
+    for (const Expr* term : terms) {
+      if (MayFail(*term) && !IsPlainIn(*term)) return {};
+      own.Note(*term);
+    }
+    return std::move(own.pattern_.nodes[0].tests);
+  }
+
+  void NoteDisjunction(const Expr& test, const std::set<int>& needs) {
+    constexpr size_t kBranchesMax = 64;  // query.or_seeks_max
+    constexpr size_t kVariablesMax = 16;
+    std::vector<const Expr*> branches;
+    AppendOr(test, branches);
+    if (branches.size() > kBranchesMax || needs.size() > kVariablesMax || NeedsPlan(test)) return;
+    for (const int slot : needs) {
+      if (!places_.contains(slot)) continue;
+      Disjunction one{branches, {}, needs};
+      one.needs.erase(slot);
+      for (const Expr* branch : branches) one.tests.push_back(TestsOfBranch(*branch, slot));
+      if (std::ranges::any_of(one.tests, [](const auto& tests) { return tests.empty(); })) continue;
+      pattern_.nodes[places_[slot]].disjunctions.push_back(std::move(one));
     }
   }
 
@@ -452,6 +507,32 @@ bool MayCollide(const PatternHop& a, const PatternHop& b) {
   return a.part == b.part &&
          (x.empty() || y.empty() ||
           std::find_first_of(x.begin(), x.end(), y.begin(), y.end()) != x.end());
+}
+
+JoinConditions JoinConditionsOf(const Pattern& pattern, int slot, SlotTest are_bound) {
+  JoinConditions join;
+  bool in_order = true;  // no earlier condition may guard the next one against an error
+  for (size_t i = 0; i < pattern.conjuncts.size(); ++i) {
+    const Conjunct& conjunct = pattern.conjuncts[i];
+    if (conjunct.done || conjunct.needs_all || !conjunct.needs.contains(slot)) continue;
+    const Expr& test = *conjunct.expr;
+    if (!in_order && MayFail(test)) continue;
+    if (ReadsOnly(test, slot)) {
+      join.own.push_back(i);
+      continue;
+    }
+    in_order = false;
+    if (test.kind != ExprKind::kComparison || test.ops != std::vector{Op::kEqual}) continue;
+    for (const size_t side : {size_t{0}, size_t{1}}) {
+      const Expr& of_row = *test.args[1 - side];
+      std::set<int> needs;
+      if (ReadsOnly(*test.args[side], slot) && !NeedsPlan(of_row) && !MayRead(of_row, slot) &&
+          AppendNeeds(of_row, needs) && are_bound(needs)) {
+        join.keys.push_back({test.args[side].get(), &of_row});
+      }
+    }
+  }
+  return join;
 }
 
 Pattern DescribePattern(const std::vector<PatternPart>& parts, bool derives) {

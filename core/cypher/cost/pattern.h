@@ -1,5 +1,4 @@
-// What the planner knows about one pattern, and the order in which it is matched.
-// cost/pattern.cc collects the conditions, and cost/order.cc chooses by estimated cost.
+// What the planner knows about one pattern: its nodes, its hops and their conditions.
 //
 // Plain data and pure functions.
 #pragma once
@@ -43,11 +42,19 @@ struct NodeTest {
   Region region;
 };
 
+// An OR in which each branch has conditions on the properties of one node, and none can fail.
+struct Disjunction {
+  std::vector<const Expr*> branches;
+  std::vector<std::vector<NodeTest>> tests;  // of each branch; their `conjunct` has no meaning
+  std::set<int> needs;                       // besides the node
+};
+
 struct PatternNode {
   int slot = kNoSlot;
   std::vector<std::string> labels;
   std::vector<NodeTest> ids;
   std::vector<NodeTest> tests;
+  std::vector<Disjunction> disjunctions;
   std::vector<size_t> label_conjuncts;  // those that test one label and nothing else
 };
 
@@ -68,6 +75,8 @@ struct Pattern {
   // The nodes with a unique key are found first. A MERGE then reads only the relationships between
   // its ends, and does not conflict with others that add to the same node.
   bool keys_first = false;
+  // Its operators are opened only once, and on one snapshot. On the shards, a hash join needs that.
+  bool opened_once = false;
   // Set if what follows only counts equal rows: the slots of the pattern that it may read.
   std::optional<std::set<int>> counted_except;
 };
@@ -98,63 +107,19 @@ bool ReadsVariable(const Expr& expr);
 // The direction of a hop as seen from one of its ends.
 graph::Direction DirectionFrom(const RelationshipPattern& relationship, bool from_left);
 
-inline constexpr double kRowsMax = 1e15;  // of an estimate
-
-// How the nodes of a start point are found.
-struct Access {
-  const NodeTest* id = nullptr;
-  std::string label;
-  std::vector<std::string> properties;
-  std::vector<const NodeTest*> equal;  // for the first properties; at most one is kIn
-  const NodeTest* lower = nullptr;     // for the next property
-  const NodeTest* upper = nullptr;
-  const NodeTest* prefix = nullptr;
-  const NodeTest* narrowing = nullptr;  // has a substring or a region for the only property
-  bool indexed = false;
-  bool unique = false;    // by an equality on each property of a uniqueness constraint
-  bool of_image = false;  // the image is scanned instead, and only `found` is set
-  double scanned = 0;     // nodes that one search reads in vain
-  double found = 0;       // for each input row
-};
-
-struct Step {
-  enum class Kind : uint8_t { kStart, kSeek, kHop, kEndpoints, kStuck };
-  Kind kind = Kind::kStuck;
-  size_t index = 0;  // of the node, or of the hop, whose relationship kSeek finds
-  bool from_left = true;
-  Access access;
-  // In a plan for an image: a later hop to the same node, and whether equal rows are combined.
-  enum class Combine : uint8_t { kNo, kNeighbors, kByHash };
-  std::optional<size_t> meets;
-  Combine combine = Combine::kNo;
-  double flow = 0;  // the rows that it passes on, each of which may stand for several
-  double made = 0;  // rows before the conditions are tested
-  double rows = 0;  // and after
-  double cost = 0;
-};
-
-// The steps that bind all nodes and hops, given `rows` input rows in which `bound` are bound. It
-// ends with kStuck if the properties of hops depend on each other.
-std::vector<Step> ChooseOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
-                              const Statistics& statistics, bool optimize);
-// The same for an image, by dynamic programming over the sets of hops. `budget` counts down the
-// steps that a statement may compare; the order is greedy once it is used up.
-std::vector<Step> ChooseImageOrder(const Pattern& pattern, const std::set<int>& bound, double rows,
-                                   const Statistics& statistics, size_t* budget);
-
-// Both orders use these.
-inline constexpr double kAvoidedCost = kRowsMax * kRowsMax;
 using SlotTest = absl::FunctionRef<bool(const std::set<int>& slots)>;  // whether all are bound
-// The cheapest way to find a node on the shards, for `rows` rows.
-Access BestAccess(const PatternNode& node, const std::string& label, double rows,
-                  SlotTest are_bound, const Statistics& statistics, bool optimize);
-// The label of the node that the fewest nodes have.
-std::string RarestLabel(const PatternNode& node, const Statistics& statistics);
-// For each node, whether the pattern must not begin with a scan for it.
-std::vector<bool> ScansToAvoid(const Pattern& pattern, const std::set<int>& bound);
-// The expected paths of a variable-length hop from one node.
-double PathsOf(const RelationshipPattern& relationship, double first_degree, double degree);
-// The values that an equality or IN allows.
-double ItemsOf(const NodeTest& test);
+
+// How a hash join can use the open conditions on the node in a slot.
+struct JoinConditions {
+  struct Key {
+    const Expr* of_node = nullptr;
+    const Expr* of_row = nullptr;
+  };
+  std::vector<size_t> own;  // the conjuncts that read nothing but the node
+  std::vector<Key> keys;
+};
+JoinConditions JoinConditionsOf(const Pattern& pattern, int slot, SlotTest are_bound);
+
+inline constexpr double kRowsMax = 1e15;  // of an estimate
 
 }  // namespace graphdb::cypher

@@ -366,19 +366,20 @@ class Percentile : private Collect {
     return Collect::Join(other, charge);
   }
   absl::StatusOr<Datum> Finish() {
-    if (values_.empty()) return Datum();
-    std::sort(values_.begin(), values_.end(),
+    DatumList values = std::move(values_);
+    if (values.empty()) return Datum();
+    std::sort(values.begin(), values.end(),
               [](const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; });
-    const auto size = static_cast<double>(values_.size());
+    const auto size = static_cast<double>(values.size());
     if (discrete_) {
       const double rank = std::max(1.0, std::ceil(fraction_ * size));
-      return values_[static_cast<size_t>(rank) - 1];
+      return values[static_cast<size_t>(rank) - 1];
     }
     const double rank = fraction_ * (size - 1);
     const auto below = static_cast<size_t>(std::floor(rank));
-    const size_t above = std::min(below + 1, values_.size() - 1);
-    const double low = values_[below].number();
-    return Datum::Float(low + (values_[above].number() - low) * (rank - std::floor(rank)));
+    const size_t above = std::min(below + 1, values.size() - 1);
+    const double low = values[below].number();
+    return Datum::Float(low + (values[above].number() - low) * (rank - std::floor(rank)));
   }
 
  private:
@@ -414,6 +415,11 @@ bool TakesWeights(const Expr& call) {
   const absl::string_view name = NameOf(call);
   return call.distinct || name == "count" || name == "sum" || name == "avg" || name == "min" ||
          name == "max";
+}
+
+bool KeepsValues(const Expr& call) {
+  const absl::string_view name = NameOf(call);
+  return name == "collect" || name == "percentileCont" || name == "percentileDisc";
 }
 
 std::unique_ptr<Aggregator> NewMerger(const Expr& call) {

@@ -41,6 +41,8 @@ class Aggregator {
 
 // Whether its aggregator takes weights.
 bool TakesWeights(const Expr& call);
+// Whether its aggregator keeps every value.
+bool KeepsValues(const Expr& call);
 std::unique_ptr<Aggregator> NewAggregator(const Expr& call);
 // Combines partial results of count, sum, min, max or avg. Those of avg are a sum and a count.
 std::unique_ptr<Aggregator> NewMerger(const Expr& call);

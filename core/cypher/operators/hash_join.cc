@@ -1,41 +1,39 @@
-#include "core/cypher/operators/hash_join.h"
-
+// A join by equal values, or a cartesian product.
 #include <algorithm>
+#include <cstring>
 #include <memory>
-#include <numeric>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/operators/join_table.h"
 #include "core/cypher/runtime/columns/evaluate_columns.h"
-#include "core/cypher/runtime/columns/group_table.h"
 
 namespace graphdb::cypher {
-
-struct JoinTable {
-  GroupTable keys;
-  Picks begins;  // of the nodes of each group, and of none after the last
-  std::vector<image::Number> nodes;
-};
-
 namespace {
 
 class HashJoin : public ColumnOperator {
  public:
   HashJoin(ExecutionContext& context, const HashJoinNode& plan)
-      : ColumnOperator(context), plan_(plan), input_(plan.OpenChild(context)), held_(context) {}
+      : ColumnOperator(context),
+        plan_(plan),
+        input_(plan.OpenChild(context)),
+        held_(context),
+        table_charge_(context) {}
 
   txn::AsyncOr<bool> NextColumns(Columns* out) override {
     Picks picks;
-    Column nodes = Column::Of(Column::Type::kNode, 0, context_.image());
+    Column nodes;
     while (picks.empty()) {
-      if (row_ == groups_.size()) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
+      if (row_ == matches_.size()) {
+        GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await Advance());
         if (!more) co_return false;
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await Probe());
       }
+      nodes = Column::Of(Column::Type::kNode, 0, context_.image());
       Match(&picks, &nodes.words);
+      if (context_.image() == nullptr) nodes = RecordsOf(nodes.words, &picks);
     }
     out->Reset(plan_.width);
     out->Append(rows_, picks, plan_.kept());
@@ -45,86 +43,90 @@ class HashJoin : public ColumnOperator {
   }
 
  private:
+  // To the next rows and their matches.
+  txn::AsyncOr<bool> Advance() {
+    row_ = 0;
+    if (joined_ == nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
+      if (!more) co_return false;
+      while (table_ == nullptr && joined_ == nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await Build());
+    }
+    if (joined_ == nullptr) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Probe());
+      co_return true;
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await joined_->TakeBatch(plan_.width, &rows_));
+    matches_.clear();
+    for (const Datum& words : rows_[plan_.slot].datums) matches_.emplace_back(words.string());
+    co_return rows_.rows > 0;
+  }
+
+  // Has to be repeated if the node turns out to have no room for a spill.
+  Task<absl::Status> Build() {
+    if (context_.image() != nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(table_, co_await SharedJoinTable(context_, plan_));
+    } else {
+      GRAPHDB_COVER("query.join_on_shards");
+      GRAPHDB_CO_ASSIGN_OR_RETURN(table_, co_await BuildJoinTable(context_, plan_));
+      if (table_ != nullptr) co_return table_charge_.Add(table_->bytes());
+    }
+    if (table_ != nullptr) co_return absl::OkStatus();
+    const std::unique_ptr<Spill> spill = co_await Spill::Begin(context_);
+    if (spill == nullptr) co_return absl::OkStatus();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        joined_, co_await JoinOnDisk(context_, plan_, std::move(rows_), *input_, *spill));
+    co_return absl::OkStatus();
+  }
+
   // As in a filter, a key can fail only if there is a node to compare it with.
   Task<absl::Status> Probe() {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await BuildJoinTable(context_, plan_));
-    table_ = context_.join_tables.at(plan_.id).get();
-    row_ = 0;
-    groups_.assign(rows_.rows, GroupTable::kNoGroup);
+    matches_.clear();
     if (table_->nodes.empty()) co_return absl::OkStatus();
     ComputedColumns keys(context_);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.Compute(plan_.row_keys, rows_));
-    table_->keys.Find(keys.all(), rows_.rows, &groups_);
-    for (const Column* key : keys.all()) {
-      for (size_t row = 0; row < rows_.rows; ++row) {
-        if (key->IsNull(row)) groups_[row] = GroupTable::kNoGroup;
-      }
-    }
+    matches_ = table_->MatchesOf(keys.all(), rows_.rows);
     co_return co_await context_.Work(rows_.rows);
   }
 
   void Match(Picks* picks, std::vector<uint64_t>* nodes) {
     const size_t room = context_.limits().batch_rows;
-    for (; row_ < groups_.size(); ++row_, given_ = 0) {
-      if (groups_[row_] == GroupTable::kNoGroup) continue;
-      const size_t begin = table_->begins[groups_[row_]] + given_;
-      const size_t left = table_->begins[groups_[row_] + 1] - begin;
-      const size_t taken = std::min(left, room - picks->size());
+    for (; row_ < matches_.size() && picks->size() < room; ++row_) {
+      absl::string_view& left = matches_[row_];
+      if (left.empty()) continue;
+      const size_t taken = std::min(left.size() / sizeof(uint64_t), room - picks->size());
       picks->insert(picks->end(), taken, static_cast<uint32_t>(row_));
-      nodes->insert(nodes->end(), table_->nodes.data() + begin,
-                    table_->nodes.data() + begin + taken);
-      given_ += taken;
-      if (taken < left) return;
+      nodes->resize(picks->size());
+      std::memcpy(nodes->data() + (nodes->size() - taken), left.data(), taken * sizeof(uint64_t));
+      left.remove_prefix(taken * sizeof(uint64_t));
+      if (!left.empty()) return;
     }
+  }
+
+  // Leaves out the nodes that the statement has deleted.
+  Column RecordsOf(const std::vector<uint64_t>& ids, Picks* picks) {
+    Column nodes = Column::Of(Column::Type::kDatum, 0);
+    for (size_t i = 0; i < ids.size(); ++i) {
+      NodeRef node = context_.NodeById(ElementId(ids[i]));
+      if (node->deleted) continue;
+      (*picks)[nodes.datums.size()] = (*picks)[i];
+      nodes.datums.push_back(Datum::Node(std::move(node)));
+    }
+    picks->resize(nodes.datums.size());
+    return nodes;
   }
 
   const HashJoinNode& plan_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;  // of rows_
-  const JoinTable* table_ = nullptr;
+  MemoryCharge table_charge_;
+  JoinTableRef table_;
+  std::unique_ptr<Spill> joined_;  // instead of the table and the input
   Columns rows_;
-  Picks groups_;  // of each row
+  std::vector<absl::string_view> matches_;  // of each row, that have not been given
   size_t row_ = 0;
-  size_t given_ = 0;  // of its nodes
 };
 
 }  // namespace
-
-Task<absl::Status> BuildJoinTable(ExecutionContext& context, const HashJoinNode& plan) {
-  if (context.join_tables.contains(plan.id)) co_return absl::OkStatus();
-  auto table =
-      std::make_shared<JoinTable>(JoinTable{{plan.node_keys.size(), context.image()}, {}, {}});
-  const std::unique_ptr<Operator> input = plan.OpenChild(context, 1);
-  MemoryCharge charge(context);
-  std::vector<std::pair<uint32_t, image::Number>> entries;  // group and node
-  Picks groups;
-  Picks first_rows;
-  for (Columns rows;;) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await input->NextColumns(&rows));
-    if (!more) break;
-    rows[plan.slot].Pack(context.image());
-    ComputedColumns keys(context);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.Compute(plan.node_keys, rows));
-    table->keys.Insert(keys.all(), rows.rows, &groups, &first_rows);
-    for (size_t row = 0; row < rows.rows; ++row) {
-      entries.emplace_back(groups[row], rows[plan.slot].Number(row));
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(charge.Reach(table->keys.bytes() + entries.size() * 16));
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context.Work(rows.rows));
-  }
-  table->begins.resize(table->keys.size() + 1);
-  for (const auto& [group, node] : entries) ++table->begins[group];
-  std::partial_sum(table->begins.begin(), table->begins.end(), table->begins.begin());
-  table->nodes.resize(entries.size());
-  for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
-    table->nodes[--table->begins[entry->first]] = entry->second;
-  }
-  charge.Clear();
-  GRAPHDB_CO_RETURN_IF_ERROR(context.Charge(
-      table->keys.bytes() + (table->begins.size() + entries.size()) * sizeof(uint32_t)));
-  context.join_tables[plan.id] = std::move(table);
-  co_return absl::OkStatus();
-}
 
 std::unique_ptr<Operator> HashJoinNode::Open(ExecutionContext& context) const {
   return std::make_unique<HashJoin>(context, *this);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cypher/operators/image_hop.h"
@@ -18,6 +19,8 @@ constexpr size_t kChargeStepBytes = 16u << 10;
 constexpr Threshold kReadAtOnceMax{"hop-read-at-once", 16'384};
 // A join with more pairs is cheaper by whole lists, which it uses many times.
 constexpr Threshold kPairsMax{"hop-pairs", 200'000};
+constexpr size_t kFewPairs = 16;
+constexpr size_t kShortListEdges = 64;
 
 bool ByOther(const Edge& a, const Edge& b) { return a.other < b.other; }
 
@@ -50,7 +53,7 @@ Adjacency::Adjacency(ExecutionContext& context, graph::Direction direction,
       types_(types),
       use_(use),
       window_(kBatchesPerRead * context.limits().batch_rows),
-      pairs_left_(context.image() == nullptr && context.validates_reads() ? kPairsMax() : 0) {}
+      pairs_left_(context.image() == nullptr ? kPairsMax() : 0) {}
 
 void Adjacency::ReadAtMost(uint64_t relationships) {
   if (relationships <= kReadAtOnceMax()) enough_ = relationships;
@@ -69,22 +72,30 @@ std::vector<ElementId> Adjacency::Missing(const std::vector<ElementId>& from, si
   return ids;
 }
 
-txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
-                                   std::vector<ElementId> to) {
+txn::AsyncOr<bool> Adjacency::Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block) {
   if (context_.image() != nullptr) {
     size_t read = 0;
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool fit, ReadImage(ids, *cursor, block, &read));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(read));
     co_return fit;
   }
+  txn::ExpandSpec spec = SpecOf(ids, std::move(cursor));
+  co_return co_await ReadShards(std::move(spec), block);
+}
+
+txn::ExpandSpec Adjacency::SpecOf(const std::vector<ElementId>& ids, Cursor cursor) const {
   txn::ExpandSpec spec;
   spec.from = ids;
-  spec.to = std::move(to);
   spec.direction = direction_;
   spec.types = types_;
   spec.enough = enough_;
   spec.properties = use_ == Use::kFull;
   if (enough_ == SIZE_MAX) spec.cursor = std::move(cursor);
+  return spec;
+}
+
+txn::AsyncOr<bool> Adjacency::ReadShards(txn::ExpandSpec spec, Block& block) {
+  const std::vector<ElementId> ids = spec.from;
   size_t total = 0;
   size_t bytes = block.charge.bytes() == 0 ? ids.size() * kListBytes : 0;  // not charged yet
   bool fits = true;
@@ -187,6 +198,47 @@ const EdgeList* Adjacency::FindPair(ElementId from, ElementId to) const {
   return pairs_.Find(std::pair(from, to));
 }
 
+// Pairs keep a transaction from conflicting with writers of the other relationships. A few are
+// asked for in any case, because their first node may be a hub.
+bool Adjacency::PrefersPairs(size_t pairs) const {
+  return pairs_left_ > 0 && (pairs <= kFewPairs || (context_.validates_reads() && !types_.empty()));
+}
+
+txn::AsyncOr<std::shared_ptr<Adjacency::Block>> Adjacency::ReadPairs(
+    const std::vector<ElementId>& starts, const std::vector<ElementId>& ends) {
+  auto block = std::make_shared<Block>(context_, starts.size());
+  const auto cursor = std::make_shared<txn::ExpandCursor>();
+  txn::ExpandSpec spec = SpecOf(starts, cursor);
+  spec.to = ends;
+  do {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool fits, co_await ReadShards(spec, *block));
+    if (!fits || block->charge.bytes() > context_.buffer_bytes()) co_return nullptr;
+  } while (cursor->more);
+  co_return block;
+}
+
+// Without a type, the relationships of a pair are not adjacent in either list. So it reads the
+// lists of the first nodes if those are short, and otherwise tries the second nodes.
+txn::AsyncOr<std::shared_ptr<Adjacency::Block>> Adjacency::ReadShortSide(
+    const std::vector<ElementId>& starts, const std::vector<ElementId>& ends) {
+  for (const bool from_ends : {false, true}) {
+    auto block = std::make_shared<Block>(context_, starts.size());
+    const auto cursor = std::make_shared<txn::ExpandCursor>();
+    txn::ExpandSpec spec = SpecOf(from_ends ? ends : starts, cursor);
+    if (from_ends) spec.direction = Opposite(direction_);
+    spec.enough = std::min(kShortListEdges * starts.size(), kReadAtOnceMax());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool fits, co_await ReadShards(std::move(spec), *block));
+    if (!fits || cursor->more) continue;
+    for (size_t i = 0; from_ends && i < starts.size(); ++i) {
+      GRAPHDB_COVER("query.read_from_far_end");
+      std::erase_if(block->lists[i], [&](const Edge& edge) { return edge.other != starts[i]; });
+      for (Edge& edge : block->lists[i]) edge.other = ends[i];
+    }
+    co_return block;
+  }
+  co_return nullptr;
+}
+
 txn::AsyncOr<bool> Adjacency::LoadPairs(const std::vector<ElementId>& from,
                                         const std::vector<ElementId>& to, size_t first) {
   pairs_.Clear();
@@ -198,13 +250,9 @@ txn::AsyncOr<bool> Adjacency::LoadPairs(const std::vector<ElementId>& from,
     starts.push_back(from[i]);
     ends.push_back(to[i]);
   }
-  const auto block = std::make_shared<Block>(context_, starts.size());
-  const auto cursor = std::make_shared<txn::ExpandCursor>();
-  bool fits = true;
-  do {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(fits, co_await Read(starts, cursor, *block, ends));
-    fits = fits && block->charge.bytes() <= context_.buffer_bytes();
-  } while (fits && cursor->more);
+  auto read = types_.empty() ? ReadShortSide(starts, ends) : ReadPairs(starts, ends);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::shared_ptr<Block> block, co_await read);
+  const bool fits = block != nullptr;
   pairs_left_ -= fits ? std::min(pairs_left_, starts.size()) : pairs_left_;
   for (size_t i = 0; fits && i < starts.size(); ++i) {
     pairs_.Insert({starts[i], ends[i]}, Block::Share(block, i, sorted_));
@@ -252,8 +300,7 @@ txn::AsyncOr<bool> EdgeWalk::Fill() {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await adjacency_.context_.Work(std::exchange(work_, 0)));
   if (was_paused || NextList() || paused()) co_return true;
   list_.reset();
-  if (rest_ == nullptr && next_ < to_.size() && adjacency_.pairs_left_ > 0 &&
-      !adjacency_.types_.empty()) {
+  if (rest_ == nullptr && next_ < to_.size() && adjacency_.PrefersPairs(to_.size())) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await adjacency_.LoadPairs(from_, to_, next_)).status());
     co_return true;
   }

@@ -55,14 +55,22 @@ class Adjacency {
   txn::AsyncOr<EdgeList> Load(const std::vector<ElementId>& from, size_t first, Cursor* rest);
   // The next page of a long list. It resets `rest` after the last one.
   txn::AsyncOr<EdgeList> ReadOn(ElementId id, Cursor* rest);
+  // Whether to ask for so many pairs instead of reading the whole lists of their first nodes.
+  bool PrefersPairs(size_t pairs) const;
   // Reads the relationships between the pairs from `first` on, as far as one call takes them.
   txn::AsyncOr<bool> LoadPairs(const std::vector<ElementId>& from, const std::vector<ElementId>& to,
                                size_t first);
+  // Both return null if there are too many relationships.
+  txn::AsyncOr<std::shared_ptr<Block>> ReadPairs(const std::vector<ElementId>& starts,
+                                                 const std::vector<ElementId>& ends);
+  txn::AsyncOr<std::shared_ptr<Block>> ReadShortSide(const std::vector<ElementId>& starts,
+                                                     const std::vector<ElementId>& ends);
   const EdgeList* FindPair(ElementId from, ElementId to) const;
   std::vector<ElementId> Missing(const std::vector<ElementId>& from, size_t first) const;
   // One call. False if the lists of several nodes do not fit into the buffer.
-  txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block,
-                          std::vector<ElementId> to = {});
+  txn::AsyncOr<bool> Read(const std::vector<ElementId>& ids, Cursor cursor, Block& block);
+  txn::ExpandSpec SpecOf(const std::vector<ElementId>& ids, Cursor cursor) const;
+  txn::AsyncOr<bool> ReadShards(txn::ExpandSpec spec, Block& block);
   // The same from the image. Only the list of a single node is read in pages.
   absl::StatusOr<bool> ReadImage(const std::vector<ElementId>& ids, txn::ExpandCursor& cursor,
                                  Block& block, size_t* total);
@@ -77,7 +85,7 @@ class Adjacency {
   LookupMap<ElementId, EdgeList> cache_;
   size_t cached_bytes_ = 0;
   LookupMap<ElementId, bool> streamed_;
-  // A transaction that validates its reads asks for this many pairs before it reads whole lists.
+  // It asks for at most this many pairs before it reads whole lists.
   size_t pairs_left_ = 0;
   LookupMap<std::pair<ElementId, ElementId>, EdgeList> pairs_;  // of the last call
 };

@@ -47,7 +47,7 @@ struct ArgumentNode : PlanNode {
 // For each input row, the elements (with `label`, unless it is empty) in `slot`. With `properties`,
 // only those that have all of them and may satisfy the conditions. A filter behind it tests the
 // conditions again, except for the list.
-struct SearchNode : PlanNode {
+struct SearchSpec {
   struct Bound {
     const Expr* value = nullptr;
     bool inclusive = false;
@@ -63,11 +63,14 @@ struct SearchNode : PlanNode {
   const Expr* substring = nullptr;  // of the only property, as the region; it reads no variable
   Region region;
   bool relationships = false;
-  bool correlated = false;    // the values depend on the row
-  bool indexed = false;       // the catalog has an index on the label and the properties
-  bool ordered = false;       // ascending by the properties; the input is a single row
+  bool correlated = false;  // the values depend on the row
+  bool indexed = false;     // the catalog has an index on the label and the properties
+  bool ordered = false;     // by the properties; the input is a single row
+  bool descending = false;
   double scanned = 0;         // the estimated nodes that it reads, unless it is indexed
   bool then_missing = false;  // the nodes without the property follow, as null does in ORDER BY
+};
+struct SearchNode : PlanNode, SearchSpec {
   GRAPHDB_PLAN_NODE_METHODS;
 };
 
@@ -76,6 +79,16 @@ struct NodeSearchNode : SearchNode {
   GraphAccess graph_access() const override;
 };
 struct RelationshipSearchNode : SearchNode {
+  GRAPHDB_PLAIN_ACCESS
+};
+
+// For each input row, the nodes that satisfy one of `branches`, each of them once. Child i + 1
+// finds those of branch i. Its rows have a further slot, with the number of the input row.
+struct UnionSeekNode : PlanNode {
+  int slot = 0;
+  int argument = 0;
+  std::vector<const Expr*> branches;
+  GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PLAIN_ACCESS
 };
 

@@ -85,6 +85,60 @@ TEST_F(OperatorsTest, AnIndexGivesTheFirstRowsOfAnOrder) {
   EXPECT_EQ(result.calls.nodes_found, 10);
 }
 
+TEST_F(OperatorsTest, AnIndexGivesItsLastRowsAndItsExtremes) {
+  MakePeople();
+  Run("CREATE (:P)");
+  graph_.page_size = 10;
+  for (const auto& [rest, value] :
+       {std::pair("WHERE n.id IS NOT NULL RETURN n.id ORDER BY n.id DESC SKIP 2 LIMIT 3", "1998"),
+        {"RETURN [min(n.id), max(n.id)]", "[1, 2000]"},
+        {"WHERE n.id < 1000 AND n.age > 0 RETURN max(n.id)", "999"},
+        {"WITH max(n.id) AS last CREATE (m:P {id: last + 1}) RETURN m.id", "2001"}}) {
+    const QueryResult result = Run(absl::StrCat("MATCH (n:P) ", rest));
+    EXPECT_EQ(result.rows[0][0].ToString(), value) << rest;
+    EXPECT_LE(result.calls.scan_pages, 2) << rest;
+  }
+  EXPECT_EQ(Value("MATCH (n:P) RETURN n.id ORDER BY n.id DESC LIMIT 1"), "null");
+}
+
+TEST_F(OperatorsTest, EachBranchOfAnOrIsASeek) {
+  MakePeople();
+  Run("CREATE INDEX FOR (n:P) ON (n.age)");
+  const QueryResult overlapping =
+      Run("MATCH (n:P) WHERE n.id = 5 OR n.id = 9 OR n.age = 9 RETURN n");
+  EXPECT_EQ(overlapping.rows.size(), 41u);
+  EXPECT_EQ(overlapping.calls.nodes_found, 42);
+  EXPECT_EQ(Value("UNWIND [7, 3] AS i MATCH (n:P) WHERE n.id = i OR n.id = 1 RETURN collect(i)"),
+            "[7, 7, 3, 3]");
+}
+
+TEST_F(OperatorsTest, AWriteJoinsByHashAndKeepsOnlyItsMatches) {
+  MakePeople();
+  StopAfterWork(100'000, &options_);
+  options_.execute.limits.batch_rows = 10;
+  graph_.page_size = 20;
+  const QueryResult result =
+      Run("UNWIND range(1, 100) AS i MATCH (n:P) WHERE n.id + 1 = 2 * i SET n.odd = true");
+  EXPECT_EQ(result.summary.counters.properties_set, 100u);
+  EXPECT_EQ(result.calls.nodes_found, 2000);
+  EXPECT_LT(result.summary.memory_bytes_peak,
+            Run("MATCH (n:P) WHERE n.id + 1 = 0 SET n.odd = true").summary.memory_bytes_peak / 2);
+}
+
+TEST_F(OperatorsTest, AHopBetweenTwoKeysDoesNotReadAHub) {
+  Run("CREATE CONSTRAINT FOR (n:K) REQUIRE n.id IS UNIQUE");
+  Run("CREATE (h:K {id: 0}) WITH h UNWIND range(1, 2000) AS i CREATE (h)<-[:F]-(:K {id: i})");
+  for (const char* pattern :
+       {"(:K {id: 0})<-[r:F]-(:K {id: 77})", "(:K {id: 77})-[r:F]->(:K {id: 0})",
+        "(:K {id: 0})<-[r]-(:K {id: 1777})", "(:K {id: 0})-[r]-(:K {id: 1777})"}) {
+    for (const char* rest : {" RETURN r", " SET r.x = 1 RETURN r"}) {
+      const QueryResult result = Run(absl::StrCat("MATCH ", pattern, rest));
+      EXPECT_EQ(result.rows.size(), 1u) << pattern << rest;
+      EXPECT_LT(result.calls.relationships, 100) << pattern << rest;
+    }
+  }
+}
+
 TEST_F(OperatorsTest, PlainCountsDoNotScanUnlessTheyMust) {
   MakeCompleteGraph(5);
   for (const bool kept : {true, false}) {

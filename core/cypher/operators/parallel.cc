@@ -13,7 +13,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
-#include "core/cypher/operators/hash_join.h"
+#include "core/cypher/operators/join_table.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -73,6 +73,7 @@ class RangeTask : public ParallelTask {
   RangeTask(ExecutionContext& statement, const ConsumerNode& plan, const RowConsumer& whole,
             const Wave& wave, size_t begin, size_t end)
       : statement_(statement),
+        others_bytes_(statement.memory_used() - whole.bytes()),
         reserved_(statement),
         context_(statement, Options()),
         part_(whole.NewPart(context_)),
@@ -87,7 +88,10 @@ class RangeTask : public ParallelTask {
   absl::Status AfterStep() override {
     GRAPHDB_RETURN_IF_ERROR(status_.value_or(absl::OkStatus()));
     reserved_.Clear();
-    return reserved_.Add(context_.memory_used() + context_.eval().building);
+    GRAPHDB_RETURN_IF_ERROR(reserved_.Add(context_.memory_used() + context_.eval().building));
+    const size_t used = statement_.memory_used();
+    if (!statement_.ShouldSpill(used - std::min(used, others_bytes_))) return absl::OkStatus();
+    return absl::ResourceExhaustedError("only the statement itself can spill");
   }
 
   // The memory of the part passes to `whole`, which charges for it.
@@ -153,7 +157,8 @@ class RangeTask : public ParallelTask {
 
   std::map<std::string, Notification> notifications_;  // until the task is joined
   ExecutionContext& statement_;
-  MemoryCharge reserved_;  // at the statement
+  const size_t others_bytes_;  // of the statement, without the consumer and its tasks
+  MemoryCharge reserved_;      // at the statement
   ExecutionContext context_;
   const std::unique_ptr<RowConsumer> part_;
   std::optional<absl::Status> status_;
@@ -168,7 +173,8 @@ Task<absl::Status> BuildJoinTables(ExecutionContext& context, const ConsumerNode
     open.pop_back();
     if (node == plan.split) continue;
     if (const auto* const join = dynamic_cast<const HashJoinNode*>(node)) {
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await BuildJoinTable(context, *join));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const auto table, co_await SharedJoinTable(context, *join));
+      if (table == nullptr) co_return absl::ResourceExhaustedError("a join has to spill");
     }
     for (const PlanPtr& child : node->children) open.push_back(child.get());
   }
@@ -186,7 +192,7 @@ size_t TasksFor(const ExecutionContext& context, const ConsumerNode& plan, size_
 txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& plan,
                                  RowConsumer& consumer, const Wave& wave, size_t rows) {
   const size_t count = TasksFor(context, plan, rows);
-  if (count < 2) co_return false;
+  if (count < 2 || consumer.spills()) co_return false;
   absl::Status status = co_await BuildJoinTables(context, plan);
   std::vector<std::unique_ptr<RangeTask>> tasks;
   std::vector<ParallelTask*> steps;

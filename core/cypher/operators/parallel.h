@@ -27,6 +27,10 @@ class RowConsumer {
   virtual ~RowConsumer() = default;
   // It may take the values out of `rows`.
   virtual Task<absl::Status> Add(Columns& rows) = 0;
+  // The memory that it could save by spilling.
+  virtual size_t bytes() const = 0;
+  // Once it spills, it takes no more parts.
+  virtual bool spills() const = 0;
   // An empty consumer for the rows of one task.
   virtual std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const = 0;
   // As if the rows of a consumer that NewPart has made were added here.

@@ -61,6 +61,12 @@ void SearchNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   walk.ReadAll({region.from, region.to}, demand);
 }
 
+// The searches read no more than their branches do.
+void UnionSeekNode::DeclareReads(DemandWalk& walk, Demand& demand) {
+  walk.ReadAll(branches, demand);
+  demand.Take(slot);
+}
+
 void NodeByIdNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   demand.Take(slot);
   walk.Read(ids, demand);

@@ -225,6 +225,7 @@ class SearchOperator : public Operator {
     search_.substring = terms_[0].ok() ? terms_[0]->substring : "";
     JoinTerms();
     search_.ordered = plan_.ordered;
+    search_.descending = plan_.descending;
     complete_ = !plan_.properties.empty() && search_.ranges.empty();
     parts_ = 0;
     co_return co_await context_.Work(terms_charge_.bytes() / kRangeBytes);
@@ -234,7 +235,7 @@ class SearchOperator : public Operator {
     absl::StatusOr<txn::ElementPage> page =
         co_await context_.transaction().FindElements(search_, cursor_);
     if (!search_.ordered || cursor_.has_value() || !absl::IsNotFound(page.status())) co_return page;
-    // The index has been dropped since the statement was planned.
+    // The index has been dropped since the statement was planned, or the shards are too old.
     search_.ordered = false;
     co_return co_await context_.transaction().FindElements(search_, cursor_);
   }
@@ -435,7 +436,7 @@ std::string SearchNode::Describe() const {
   std::vector<std::string> conditions;
   for (size_t i = 0; i < properties.size(); ++i) conditions.push_back(DescribeCondition(*this, i));
   return absl::StrCat(text, label.empty() ? " (" : "(", absl::StrJoin(conditions, ", "), ")",
-                      ordered ? " ordered" : "");
+                      ordered ? " ordered" : "", descending ? " descending" : "");
 }
 
 std::unique_ptr<Operator> CountNode::Open(ExecutionContext& context) const {

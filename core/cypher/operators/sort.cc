@@ -5,11 +5,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/parallel.h"
 #include "core/cypher/runtime/columns/evaluate_columns.h"
+#include "core/cypher/runtime/spill/row_keys.h"
+#include "core/cypher/runtime/spill/spill.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -18,7 +21,8 @@ namespace {
 constexpr size_t kPlainSortKeyBytesMax = 4096;
 
 // Every batch becomes a run of sorted rows, and Take merges them: however many rows there are, one
-// event works on few. Rows with equal keys stay in the order in which they came.
+// event works on few. Rows with equal keys stay in the order in which they came. If memory runs
+// short, all rows go to a spill instead.
 class SortedRows : public RowConsumer {
  public:
   // Rows behind the first `wanted` may be dropped.
@@ -36,8 +40,16 @@ class SortedRows : public RowConsumer {
     }
     transient.Clear();
     std::move(keys.begin(), keys.end(), std::back_inserter(rows.slots));
-    co_return co_await AddRun(rows, /*sorted=*/false);
+    if (spills()) co_return co_await SpillRows(rows);
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AddRun(rows, /*sorted=*/false));
+    // A few wanted rows soon replace the others, which is much cheaper than a spill.
+    const bool keeps_few = wanted_ < context_.limits().batch_rows;
+    if (keeps_few || !context_.ShouldSpill(bytes())) co_return absl::OkStatus();
+    co_return co_await BeginSpill();
   }
+
+  size_t bytes() const override { return charge_.bytes(); }
+  bool spills() const override { return spill_ != nullptr; }
 
   std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const override {
     return std::make_unique<SortedRows>(task, plan_, wanted_);
@@ -55,8 +67,51 @@ class SortedRows : public RowConsumer {
     co_return absl::OkStatus();
   }
 
-  bool empty() const { return runs_.empty(); }
-  bool has_large_keys() const { return has_large_keys_; }
+  // Ends the input.
+  Task<absl::Status> Finish() {
+    if (spills()) co_return co_await spill_->Finish();
+    co_return absl::OkStatus();
+  }
+
+  bool empty() const { return spills() ? !spill_->Valid() : runs_.empty(); }
+
+  Task<absl::Status> TakeBatch(Columns* out) {
+    if (spills()) co_return co_await spill_->TakeBatch(plan_.width, out);
+    if (has_large_keys_) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
+    out->Reset(plan_.width + plan_.keys.size());
+    Take(context_.limits().batch_rows, out);
+    out->slots.resize(plan_.width);
+    co_return co_await context_.Work(out->rows);
+  }
+
+ private:
+  Task<absl::Status> BeginSpill() {
+    spill_ = co_await Spill::Begin(context_);
+    if (!spills()) co_return absl::OkStatus();
+    GRAPHDB_COVER("query.sort_spilled");
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await SpillRows(rows_));
+    rows_ = Columns();
+    order_ = Picks();
+    runs_.clear();
+    charge_.Clear();
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> SpillRows(const Columns& rows) {
+    const std::vector<const Column*> slots = FirstColumns(rows, plan_.width);
+    std::string key;
+    for (size_t row = 0; row < rows.rows; ++row) {
+      if (row % context_.limits().batch_rows == 0 || key.size() > kPlainSortKeyBytesMax) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await spill_->Pace());
+      }
+      key.clear();
+      for (size_t k = 0; k < plan_.keys.size(); ++k) {
+        AppendOrderKey(rows.slots[plan_.width + k], row, plan_.descending[k], &key);
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(spill_->Add(key, spilled_rows_++, slots, row));
+    }
+    co_return absl::OkStatus();
+  }
 
   // Removes the first rows, and adds them to `out` with their keys.
   void Take(size_t most, Columns* out) {
@@ -73,7 +128,6 @@ class SortedRows : public RowConsumer {
     out->Append(rows_, picks);
   }
 
- private:
   // A part of order_, the rest of a batch.
   struct Run {
     size_t at = 0;
@@ -155,7 +209,7 @@ class SortedRows : public RowConsumer {
   Task<absl::Status> AddRun(Columns& rows, bool sorted) {
     const size_t work = rows.rows;
     NoteLargeKeys(rows);
-    if (has_large_keys()) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
+    if (has_large_keys_) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
     if (has_enough_) rows.Keep(BeforeBound(rows));
     if (rows.rows > 0) {
       GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(rows.MemoryBytes() + rows.rows * sizeof(uint32_t)));
@@ -206,6 +260,8 @@ class SortedRows : public RowConsumer {
   bool has_enough_ = false;  // a row is wanted only if it sorts before the one at bound_
   size_t bound_ = 0;
   bool has_large_keys_ = false;
+  std::unique_ptr<Spill> spill_;
+  uint64_t spilled_rows_ = 0;
 };
 
 class Sort : public ColumnOperator {
@@ -220,12 +276,9 @@ class Sort : public ColumnOperator {
       rows_.reset();
       rows_ = std::make_unique<SortedRows>(context_, plan_, wanted_);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await Read());
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await rows_->Finish());
     }
-    if (rows_->has_large_keys()) GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.LeaveLoop());
-    out->Reset(plan_.width + plan_.keys.size());
-    rows_->Take(context_.limits().batch_rows, out);
-    out->slots.resize(plan_.width);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(out->rows));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await rows_->TakeBatch(out));
     co_return out->rows > 0;
   }
 

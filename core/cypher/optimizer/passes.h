@@ -12,8 +12,8 @@
 namespace graphdb::cypher {
 
 // Rewrites the operators around a search that begins a query: the order of an index replaces a
-// sort, maintained counts replace a scan, and the shards filter, project and aggregate. The last
-// is only for statements that do not write.
+// sort and answers min and max, maintained counts replace a scan, and the shards filter, project
+// and aggregate. The last is only for statements that do not write.
 void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes);
 
 // Replaces `plan` by a FragmentNode, if the shards can compute it. It is a search with at most a

@@ -1,5 +1,6 @@
 // RewriteStart: the operators around the search that begins a query.
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <set>
 #include <utility>
@@ -61,7 +62,7 @@ const Expr* ColumnOf(const ProjectNode& project, const Expr& variable) {
 }
 
 // The properties of the searched node that the sort is by. Empty unless all keys are such
-// properties in ascending order.
+// properties in one direction.
 std::vector<std::string> SortedBy(const Chain& chain) {
   const ProjectNode& project = *At<ProjectNode>(chain.project);
   const SortNode& sort = *At<SortNode>(chain.sort);
@@ -69,7 +70,7 @@ std::vector<std::string> SortedBy(const Chain& chain) {
   for (size_t i = 0; i < sort.keys.size(); ++i) {
     const Expr* column = ColumnOf(project, *sort.keys[i]);
     const Expr& key = column != nullptr ? *column : *sort.keys[i];
-    if (sort.descending[i] || key.kind != ExprKind::kProperty) return {};
+    if (sort.descending[i] != sort.descending[0] || key.kind != ExprKind::kProperty) return {};
     const Expr* node = column != nullptr ? key.args[0].get() : ColumnOf(project, *key.args[0]);
     if (node == nullptr || !IsVariable(*node) || node->slot != chain.search->slot) return {};
     properties.push_back(key.name);
@@ -78,7 +79,7 @@ std::vector<std::string> SortedBy(const Chain& chain) {
 }
 
 // Properties that have a single value may be left out at the beginning.
-bool GivesOrder(const NodeSearchNode& search, const std::vector<std::string>& keys) {
+bool GivesOrder(const SearchSpec& search, const std::vector<std::string>& keys) {
   const size_t fixed = search.list_at.value_or(search.equal.size());
   for (size_t first = 0; first <= fixed && first + keys.size() <= search.properties.size();
        ++first) {
@@ -88,34 +89,110 @@ bool GivesOrder(const NodeSearchNode& search, const std::vector<std::string>& ke
   return false;
 }
 
+// Turns a scan into a search of the whole index on `keys`, if there is one.
+bool ScanIndex(SearchSpec& search, const std::vector<std::string>& keys,
+               const Statistics& statistics) {
+  const auto fits = [&](const graph::IndexDefinition& index) {
+    return index.is_ordered() && !index.relationships && index.label == search.label &&
+           index.properties == keys;
+  };
+  // An equality is likely to leave few nodes, which would be far apart in the index.
+  if (keys.size() > 1 || !search.equal.empty() ||
+      std::none_of(statistics.indexes().begin(), statistics.indexes().end(), fits)) {
+    return false;
+  }
+  search.properties = keys;
+  search.lower = search.upper = {};
+  search.prefix = search.substring = nullptr;
+  search.region = {};
+  search.indexed = true;
+  return true;
+}
+
 bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
   if (chain.project == nullptr || chain.sort == nullptr || chain.page == nullptr ||
       At<PaginateNode>(chain.page)->limit == nullptr) {
     return false;
   }
   NodeSearchNode& search = *chain.search;
+  SortNode& sort = *At<SortNode>(chain.sort);
   const std::vector<std::string> keys = SortedBy(chain);
   if (keys.empty()) return false;
   if (!search.indexed) {
-    const auto fits = [&](const graph::IndexDefinition& index) {
-      return index.is_ordered() && !index.relationships && index.label == search.label &&
-             index.properties == keys;
-    };
-    // An equality is likely to leave few nodes, which would be far apart in the index.
-    if (keys.size() > 1 || !search.equal.empty() ||
-        std::none_of(statistics.indexes().begin(), statistics.indexes().end(), fits)) {
-      return false;
-    }
-    search.properties = keys;
-    search.lower = search.upper = {};
-    search.prefix = search.substring = nullptr;
-    search.region = {};
-    search.indexed = search.then_missing = true;
+    // In descending order the nodes without the property come first, and only a scan finds them.
+    if (sort.descending[0] || !ScanIndex(search, keys, statistics)) return false;
+    search.then_missing = true;
   }
   if (!GivesOrder(search, keys)) return false;
   search.ordered = true;
-  SortNode& sort = *At<SortNode>(chain.sort);
+  search.descending = sort.descending[0];
   sort.after_ordered_search = sort.hidden = true;
+  return true;
+}
+
+// The search that begins with the node which decides a call of min or max.
+std::optional<SearchSpec> SearchForExtreme(const Chain& chain, const Expr& call,
+                                           const Statistics& statistics) {
+  const absl::string_view name = call.kind == ExprKind::kCountStar ? "count" : call.function->name;
+  if (name != "min" && name != "max") return std::nullopt;
+  const Expr& value = *call.args[0];
+  SearchSpec search = *chain.search;
+  if (value.kind != ExprKind::kProperty || !IsVariable(*value.args[0]) ||
+      value.args[0]->slot != search.slot) {
+    return std::nullopt;
+  }
+  // A filter without an index may reject most nodes, which a scan passes faster.
+  if (!search.indexed &&
+      (chain.filter != nullptr || !ScanIndex(search, {value.name}, statistics))) {
+    return std::nullopt;
+  }
+  if (!GivesOrder(search, {value.name})) return std::nullopt;
+  search.ordered = true;
+  search.descending = name == "max";
+  return search;
+}
+
+// Puts a new node on top of `plan`.
+template <typename Node>
+Node& Push(PlanPtr& plan, const PlanNode& like) {
+  PlanPtr input = std::exchange(plan, std::make_unique<Node>());
+  plan->width = like.width;
+  plan->estimate = std::min(like.estimate, 1.0);
+  if (input != nullptr) plan->children.push_back(std::move(input));
+  return static_cast<Node&>(*plan);
+}
+
+// Gives an aggregation of nothing but min and max only the node that decides each call.
+bool UseIndexEnds(const Chain& chain, const Statistics& statistics) {
+  AggregateNode* const aggregate = At<AggregateNode>(chain.aggregate);
+  FilterNode* const filter = At<FilterNode>(chain.filter);
+  const auto may_fail = [](const Expr* test) { return MayFail(*test); };
+  if (aggregate == nullptr || !aggregate->keys.empty() || aggregate->calls.empty() ||
+      chain.expand != nullptr ||
+      (filter != nullptr && std::ranges::any_of(filter->predicates, may_fail))) {
+    return false;
+  }
+  auto one = std::make_unique<Expr>();
+  one->kind = ExprKind::kLiteral;
+  one->literal = Datum::Integer(1);
+  PlanPtr ends;
+  Push<UnionNode>(ends, *chain.search).columns = chain.search->width;
+  for (const Expr* call : aggregate->calls) {
+    const std::optional<SearchSpec> search = SearchForExtreme(chain, *call, statistics);
+    if (!search.has_value()) return false;
+    PlanPtr& end = ends->children.emplace_back();
+    Push<SingleRowNode>(end, *ends);
+    static_cast<SearchSpec&>(Push<NodeSearchNode>(end, *ends)) = *search;
+    if (filter != nullptr) Push<FilterNode>(end, *ends).predicates = filter->predicates;
+    SortNode& sort = Push<SortNode>(end, *ends);
+    sort.keys = {call->args[0].get()};
+    sort.descending = {search->descending};
+    sort.after_ordered_search = sort.hidden = true;
+    Push<PaginateNode>(end, *ends).limit = one.get();
+  }
+  aggregate->owned.push_back(std::move(one));
+  if (filter != nullptr) std::ranges::move(filter->owned, std::back_inserter(aggregate->owned));
+  aggregate->children[0] = std::move(ends->children.size() > 1 ? ends : ends->children[0]);
   return true;
 }
 
@@ -276,7 +353,10 @@ void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes) {
     links.push_back((*links.back())->children.data());
   }
   const Chain chain = ChainOf(std::move(links));
-  if (chain.search == nullptr || UseIndexOrder(chain, statistics) || writes) return;
+  if (chain.search == nullptr || UseIndexOrder(chain, statistics) ||
+      UseIndexEnds(chain, statistics) || writes) {
+    return;
+  }
   auto count = std::make_unique<CountNode>();
   count->specs = CountedBy(chain);
   UseShards(chain);

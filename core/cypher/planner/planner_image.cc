@@ -69,15 +69,6 @@ std::optional<std::set<int>> ReadBeforeCounting(absl::Span<const Clause> clauses
   return std::nullopt;
 }
 
-// Whether it reads no variable but the one in `slot`, and so is the same for all rows.
-bool ReadsOnly(const Expr& expr, int slot) {
-  if (IsVariable(expr)) return expr.slot == slot;
-  return expr.pattern == nullptr && expr.subquery == nullptr && expr.kind != ExprKind::kOuter &&
-         std::all_of(expr.args.begin(), expr.args.end(), [slot](const ExprPtr& arg) {
-           return arg == nullptr || ReadsOnly(*arg, slot);
-         });
-}
-
 // The labels of the conditions that only test labels of the node, which are then done.
 std::vector<std::string> TakeLabels(std::vector<Conjunct>& conjuncts, int slot) {
   std::vector<std::string> labels;
@@ -120,37 +111,7 @@ PlanPtr Planner::PlanImageStart(PlanPtr plan, Match& match, const Step& step) {
     bound_.insert(slot);
     return scan;
   }
-  auto join = Make<HashJoinNode>(std::move(plan));
-  join->id = joins_++;
-  join->slot = slot;
-  std::vector<Conjunct*> own;
-  bool in_order = true;  // no earlier condition may guard the next one against an error
-  for (Conjunct& conjunct : conjuncts) {
-    const Expr& test = *conjunct.expr;
-    if (conjunct.done || conjunct.needs_all || !conjunct.needs.contains(slot)) continue;
-    if (!in_order && MayFail(test)) continue;
-    if (ReadsOnly(test, slot)) {
-      own.push_back(&conjunct);
-      continue;
-    }
-    in_order = false;
-    if (test.kind != ExprKind::kComparison || test.ops != std::vector{Op::kEqual}) continue;
-    for (const size_t side : {size_t{0}, size_t{1}}) {
-      const Expr& of_row = *test.args[1 - side];
-      std::set<int> needs;
-      if (ReadsOnly(*test.args[side], slot) && !NeedsPlan(of_row) && !MayRead(of_row, slot) &&
-          AppendNeeds(of_row, needs) && AreBound(needs)) {
-        join->node_keys.push_back(join->owned.emplace_back(Clone(*test.args[side])).get());
-        join->row_keys.push_back(join->owned.emplace_back(Clone(of_row)).get());
-      }
-    }
-  }
-  const double joined =
-      std::exchange(rows_, join->row_keys.empty() ? step.access.found : scan->estimate);
-  join->children.push_back(Test(std::move(scan), own));
-  rows_ = joined;
-  bound_.insert(slot);
-  return join;
+  return PlanJoin(std::move(plan), std::move(scan), match, step);
 }
 
 void Planner::AddImageTests(Match& match, const Step& step, ImageExpandNode& node) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/cypher/cost/order.h"
 #include "core/cypher/cost/pattern.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/parser/ast.h"
@@ -87,6 +88,10 @@ class Planner {
   PlanPtr PlanSeek(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStep(PlanPtr plan, Match& match, const Step& step);
   PlanPtr PlanStart(PlanPtr plan, Match& match, const Step& step);
+  PlanPtr PlanAccess(PlanPtr plan, Match& match, const Step& step);
+  PlanPtr PlanUnionSeek(PlanPtr plan, int slot, const Access& access);
+  // `nodes` finds the start node of `step` without regard to the rows of `plan`.
+  PlanPtr PlanJoin(PlanPtr plan, PlanPtr nodes, Match& match, const Step& step);
   PlanPtr PlanEndpoints(PlanPtr plan, Match& match, const PatternHop& hop);
   PlanPtr PlanHop(PlanPtr plan, Match& match, const Step& step);
   std::vector<int> Walk(Match& match, const PatternHop& hop);
@@ -138,7 +143,7 @@ class Planner {
   int layout_ = 0;
   int arguments_ = 0;
   int joins_ = 0;
-  size_t order_budget_ = 4000;  // see ChooseImageOrder
+  size_t order_budget_ = 4000;  // see ChooseOrder
   // For the next pattern, as Pattern::counted_except. It may have further slots.
   std::optional<std::set<int>> counted_except_;
   bool after_batches_ = false;  // CALL { } IN TRANSACTIONS has been planned

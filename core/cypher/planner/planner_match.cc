@@ -34,6 +34,11 @@ void DescribeSearch(const Access& access, SearchNode& node) {
                     (ReadsVariable(*node.region.from) || ReadsVariable(*node.region.to));
 }
 
+bool BeginsWithSingleRow(PlanNode* plan) {
+  while (!plan->children.empty()) plan = plan->children[0].get();
+  return As<SingleRowNode>(plan) != nullptr;
+}
+
 bool ReadsPath(const Expr& expr, const PathPattern& path) {
   const RelationshipPattern& relationship = path.relationships[0];
   return MayRead(expr, path.slot) ||
@@ -196,7 +201,61 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const Step& step) {
 
 PlanPtr Planner::PlanStart(PlanPtr plan, Match& match, const Step& step) {
   if (step.access.of_image) return PlanImageStart(std::move(plan), match, step);
+  if (!step.access.hashed) return PlanAccess(std::move(plan), match, step);
+  rows_ = 1;
+  PlanPtr leaf = Make<SingleRowNode>(nullptr);
+  rows_ = step.access.found;
+  PlanPtr nodes = PlanAccess(std::move(leaf), match, step);
+  rows_ = step.made;
+  return PlanJoin(std::move(plan), std::move(nodes), match, step);
+}
+
+PlanPtr Planner::PlanJoin(PlanPtr plan, PlanPtr nodes, Match& match, const Step& step) {
+  auto join = Make<HashJoinNode>(std::move(plan));
+  join->id = joins_++;
+  join->slot = match.pattern.nodes[step.index].slot;
+  const auto are_bound = [this](const std::set<int>& slots) { return AreBound(slots); };
+  const JoinConditions conditions = JoinConditionsOf(match.pattern, join->slot, are_bound);
+  for (const JoinConditions::Key& key : conditions.keys) {
+    join->node_keys.push_back(join->owned.emplace_back(Clone(*key.of_node)).get());
+    join->row_keys.push_back(join->owned.emplace_back(Clone(*key.of_row)).get());
+  }
+  std::vector<Conjunct*> own;
+  own.reserve(conditions.own.size());
+  for (const size_t i : conditions.own) own.push_back(&match.pattern.conjuncts[i]);
+  const double joined =
+      std::exchange(rows_, conditions.keys.empty() ? step.access.found : nodes->estimate);
+  join->children.push_back(Test(std::move(nodes), own));
+  rows_ = joined;
+  bound_.insert(join->slot);
+  return join;
+}
+
+PlanPtr Planner::PlanUnionSeek(PlanPtr plan, int slot, const Access& access) {
+  auto all = Make<UnionSeekNode>(std::move(plan));
+  all->slot = slot;
+  all->argument = arguments_++;
+  all->branches = access.disjunction->branches;
+  for (const Access& branch : *access.branches) {
+    auto leaf = Make<ArgumentNode>(nullptr);
+    leaf->id = all->argument;
+    leaf->estimate = all->children[0]->estimate;
+    ++leaf->width;
+    auto seek = Make<NodeSearchNode>(std::move(leaf));
+    ++seek->width;
+    if (seek->estimate > 0) seek->estimate *= branch.found / access.found;
+    seek->slot = slot;
+    DescribeSearch(branch, *seek);
+    all->children.push_back(std::move(seek));
+  }
+  bound_.insert(slot);
+  return all;
+}
+
+PlanPtr Planner::PlanAccess(PlanPtr plan, Match& match, const Step& step) {
   const PatternNode& start = match.pattern.nodes[step.index];
+  if (step.access.disjunction != nullptr)
+    return PlanUnionSeek(std::move(plan), start.slot, step.access);
   std::vector<Conjunct>& conjuncts = match.pattern.conjuncts;
   if (const NodeTest* test = step.access.id) {
     plan = PlanSubqueries(std::move(plan), {test->value});
@@ -329,6 +388,7 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   const bool of_image = statistics_.of_image();
   Match match{DescribePattern(parts, /*derives=*/of_image), {}};
   match.pattern.keys_first = keys_first;
+  match.pattern.opened_once = !after_batches_ && BeginsWithSingleRow(plan.get());
   match.pattern.counted_except = std::exchange(counted_except_, std::nullopt);
   const std::set<int> given = GivenBy(*plan);
   plan = TestReady(std::move(plan), match, false);
@@ -342,8 +402,7 @@ PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts
   }
   ChooseChain(match, paths);
   const std::vector<Step> steps =
-      of_image ? ChooseImageOrder(match.pattern, bound_, rows_, statistics_, &order_budget_)
-               : ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize);
+      ChooseOrder(match.pattern, bound_, rows_, statistics_, options_.optimize, &order_budget_);
   for (const Step& step : steps) {
     plan = PlanStep(std::move(plan), match, step);
     rows_ = step.rows;

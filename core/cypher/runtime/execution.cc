@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
@@ -19,14 +20,25 @@ namespace {
 constexpr Threshold kUndecodedBytesMax{"undecoded-bytes", 512};
 // Only the simulator lowers it below Limits::adjacency_bytes_max.
 constexpr Threshold kBufferBytesMax{"buffer-bytes", SIZE_MAX};
+constexpr uint64_t kShortBufferBytes = 256u << 10;
 
 // A statement yields after so much expression work, however few rows it has had.
 constexpr uint64_t kSpentPerYield = 200'000;
 constexpr size_t kCacheShareOfMemory = 4;
 
+// Only the simulator makes an operator spill before memory is short.
+constexpr Threshold kSpillBytes{"spill-bytes", SIZE_MAX};
+// An operator that holds less than this fraction of the allowed memory would gain too little.
+constexpr size_t kSpillDivisor = 16;
+constexpr size_t kSpillBytesMin = 32u << 10;
+
 ExecuteOptions WithBufferLimit(ExecuteOptions options) {
   uint64_t& bytes = options.limits.adjacency_bytes_max;
   bytes = std::min<uint64_t>(bytes, kBufferBytesMax());
+  // Buffers that only save time must not take the memory that the node has left.
+  if (options.spill != nullptr) {
+    bytes = std::min(bytes, std::max(options.spill->SpareMemory() / 8, kShortBufferBytes));
+  }
   return options;
 }
 
@@ -330,9 +342,32 @@ absl::Status ExecutionContext::CheckDangling() const {
 }
 
 absl::Status ExecutionContext::OutOfMemory() const {
+  const absl::string_view refusal = spilled.refusal.message();
   return LimitError("memory_bytes_max",
                     absl::StrCat("the statement needs more memory than memory_bytes_max = ",
-                                 options_.limits.memory_bytes_max, " bytes"));
+                                 options_.limits.memory_bytes_max, " bytes",
+                                 refusal.empty() ? "" : ", and ", refusal));
+}
+
+size_t ExecutionContext::MemoryAllowed() const {
+  const uint64_t most = options_.limits.memory_bytes_max;
+  return std::min(most, memory_used_ + std::min(most, options_.spill->SpareMemory()));
+}
+
+// The other half is for a table that doubles with the next batch, and for the later operators.
+bool ExecutionContext::ShouldSpill(size_t own_bytes) const {
+  if (options_.spill == nullptr || !spilled.refusal.ok()) return false;
+  if (own_bytes >= kSpillBytes()) return true;
+  if (own_bytes < kSpillBytesMin) return false;
+  const size_t allowed = MemoryAllowed();
+  return memory_used_ > allowed / 2 && own_bytes > allowed / kSpillDivisor;
+}
+
+void ExecutionContext::NoteSpill() {
+  constexpr absl::string_view kMark = "on disk";
+  if (profile.empty()) return;
+  std::string& details = profile[running_].details;
+  if (!absl::EndsWith(details, kMark)) absl::StrAppend(&details, details.empty() ? "" : " ", kMark);
 }
 
 absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
@@ -340,7 +375,7 @@ absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
     const size_t most = options_.limits.memory_bytes_max;
     if (memory_used_ > most || kept > most - memory_used_) return OutOfMemory();
     if (!options_.hold_memory) return absl::OkStatus();
-    return options_.hold_memory(memory_used_ + kept + building);
+    return options_.hold_memory(memory_used_ + kept + building + spilled.buffer_bytes);
   };
   absl::Status status = hold();
   if (status.ok() || cache_bytes_ == 0) return status;
@@ -358,8 +393,8 @@ bool ExecutionContext::ResizeCaches(int64_t bytes) {
     const size_t most = options_.limits.memory_bytes_max;
     const size_t used = memory_used_ + change;
     if (cache_bytes_ + change > most / kCacheShareOfMemory || used > most) return false;
-    const size_t building = std::max(eval_.building, eval_.building_held);
-    if (options_.hold_memory && !options_.hold_memory(used + building).ok()) return false;
+    const size_t other = std::max(eval_.building, eval_.building_held) + spilled.buffer_bytes;
+    if (options_.hold_memory && !options_.hold_memory(used + other).ok()) return false;
   }
   cache_bytes_ += change;
   Keep(change);

@@ -104,6 +104,31 @@ class ExecutionContext {
     std::vector<OperatorProfile> profile_;
   };
 
+  // While it lives, a statement that writes does not intern the records that it reads, and so does
+  // not keep them. They must not reach its rows.
+  class Unshared {
+   public:
+    explicit Unshared(ExecutionContext& context)
+        : context_(context), writes_(std::exchange(context.writes_, false)) {}
+    ~Unshared() {
+      context_.writes_ = writes_;
+      context_.ends_.Clear();
+    }
+    Unshared(const Unshared&) = delete;
+    Unshared& operator=(const Unshared&) = delete;
+
+   private:
+    ExecutionContext& context_;
+    const bool writes_;
+  };
+
+  // What the statement's spills (runtime/spill) hold together.
+  struct Spilled {
+    size_t buffer_bytes = 0;
+    uint64_t disk_bytes = 0;
+    absl::Status refusal;  // why no further operator begins to spill
+  };
+
   ExecutionContext(txn::GraphTransaction& transaction, const DatumMap& parameters, bool writes,
                    ExecuteOptions options);
   // For a parallel task, which reads nothing but the image and changes no record. `statement` does
@@ -171,6 +196,12 @@ class ExecutionContext {
   size_t buffer_bytes() const {
     return std::min(limits().adjacency_bytes_max, limits().memory_bytes_max / 8);
   }
+  // What memory_used() may reach, given the other statements of the node. Requires a SpillSpace.
+  size_t MemoryAllowed() const;
+  // Whether an operator that holds `own_bytes` should write further rows to disk.
+  bool ShouldSpill(size_t own_bytes) const;
+  // Marks the running operator in the profile.
+  void NoteSpill();
   size_t memory_used() const { return memory_used_; }
   size_t memory_peak() const { return memory_peak_; }
 
@@ -189,7 +220,9 @@ class ExecutionContext {
   txn::GraphTransaction* snapshot = nullptr;
   // If set, it is opened once in place of that plan node.
   std::pair<const PlanNode*, std::unique_ptr<Operator>> substitute;
-  // By HashJoinNode::id. A table is built once and kept until the statement ends.
+  Spilled spilled;
+  // Of an image, by HashJoinNode::id. A table is built once and kept until the statement ends. It
+  // is null if it does not fit into memory.
   std::map<int, std::shared_ptr<const JoinTable>> join_tables;
   std::vector<OperatorProfile> profile;  // by PlanNode::number; empty without PROFILE
   // If set, the next search that is opened takes these nodes and does not read the graph.
@@ -222,7 +255,7 @@ class ExecutionContext {
 
   txn::GraphTransaction& transaction_;
   const DatumMap& parameters_;
-  const bool writes_;
+  bool writes_;
   const ExecuteOptions options_;
   EvalContext eval_;
   std::vector<NodeRef> wanted_;

@@ -23,8 +23,13 @@ std::optional<std::string> PositionIn(const txn::ElementSearch& search, const gr
                            std::none_of(search.ranges.begin(), search.ranges.end(), holds))) {
     return std::nullopt;
   }
-  return absl::StrCat(search.ordered ? *graph::ExactKeyOf(node.properties, search.properties) : "",
-                      absl::Hex(node.id.value(), absl::kZeroPad16));
+  std::string position =
+      absl::StrCat(search.ordered ? *graph::ExactKeyOf(node.properties, search.properties) : "",
+                   absl::Hex(node.id.value(), absl::kZeroPad16));
+  if (search.ordered && search.descending) {
+    for (char& byte : position) byte = static_cast<char>(~byte);
+  }
+  return position;
 }
 
 bool Follows(const txn::ExpandSpec& spec, ElementId from, const graph::Relationship& relationship) {
@@ -239,12 +244,15 @@ txn::AsyncOr<bool> MemoryTransaction::Expand(txn::ExpandSpec spec, txn::Relation
   } else {
     counts.expanded_nodes += static_cast<int>(spec.from.size());
   }
-  const size_t most = spec.cursor != nullptr ? graph_.expand_page_size : spec.enough;
+  const size_t most =
+      std::min(spec.enough, spec.cursor != nullptr ? graph_.expand_page_size : SIZE_MAX);
   size_t given = 0;
   for (size_t i = first; i < spec.from.size(); ++i) {
     for (auto it = state_.relationships.lower_bound(RelationshipId(i == first ? first_id : 0));
          it != state_.relationships.end(); ++it) {
       if (!Follows(spec, spec.from[i], it->second)) continue;
+      const ElementId far = it->second.start == spec.from[i] ? it->second.end : it->second.start;
+      if (!spec.to.empty() && !spec.types.empty() && far != spec.to[i]) continue;
       if (given++ == most) {
         if (spec.cursor != nullptr) {
           *spec.cursor = {true, {absl::StrCat(i), absl::StrCat(it->first.value())}};

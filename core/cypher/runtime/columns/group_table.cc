@@ -59,6 +59,20 @@ inline uint64_t HashOfWords(const uint64_t* key, size_t words) {
 
 }  // namespace
 
+Columns PickedColumns(KeyColumns columns, const Picks& picks) {
+  Columns picked;
+  picked.Reset(columns.size());
+  picked.rows = picks.size();
+  for (size_t i = 0; i < columns.size(); ++i) picked.slots[i].Append(0, *columns[i], picks);
+  return picked;
+}
+
+std::vector<const Column*> FirstColumns(const Columns& rows, size_t count) {
+  std::vector<const Column*> columns;
+  for (size_t i = 0; i < count; ++i) columns.push_back(&rows.slots[i]);
+  return columns;
+}
+
 GroupTable::GroupTable(size_t keys, const image::GraphImage* image)
     : stride_(keys + (keys + 7) / 8),
       image_(image),

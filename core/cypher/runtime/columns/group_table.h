@@ -16,6 +16,12 @@ namespace graphdb::cypher {
 
 using KeyColumns = absl::Span<const Column* const>;
 
+std::vector<const Column*> FirstColumns(const Columns& rows, size_t count);
+inline std::vector<const Column*> AllColumns(const Columns& rows) {
+  return FirstColumns(rows, rows.slots.size());
+}
+Columns PickedColumns(KeyColumns columns, const Picks& picks);
+
 class GroupTable {
  public:
   static constexpr uint32_t kNoGroup = UINT32_MAX;
