@@ -84,6 +84,7 @@ constexpr Statement kStatements[] = {
      "MATCH (n:<L>) WHERE low <= n.key + 0 <= high RETURN count(n)"},
     // The branches overlap, and each node has its own key.
     {kCount, false, "MATCH (n:<L>) WHERE n.tag = <A> OR n.duty = 0 OR n.duty = 1 RETURN count(n)"},
+    {kOneInOrder, false, "MATCH (n:<L>) WHERE n.tag = <A> OR n.tag IN [<A>] RETURN count(n)"},
     {kCount, false, "MATCH (a:<L>), (b:<L>) WHERE a.key + 1 = b.key + 1 RETURN count(*)"},
     // A search meets writes that do not search themselves, which the oracle `transactions` judges.
     {kWrite, true, "MATCH (f) WHERE id(f) = <F> SET f:<L>Flag"},
