@@ -118,7 +118,11 @@ Task<absl::Status> Hold::TryToTake(Timestamp timestamp) {
   *control.mutable_take_hold()->mutable_hold() = hold_;
   control.mutable_take_hold()->set_duration_ms(Milliseconds(lease_));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies, co_await ControlAll(context_, control));
-  if (!AnyRefused(replies)) co_return absl::OkStatus();
+  // A leader does not refuse the hold if the entry that begins a backfill is just ahead of it.
+  const bool backfills = std::any_of(replies.begin(), replies.end(), [](const auto& reply) {
+    return reply.live().role().mode() == v1::LIVE_FOLLOWER && reply.import().unreadable();
+  });
+  if (!AnyRefused(replies) && !backfills) co_return absl::OkStatus();
   (void)co_await Release();
   const bool full = std::any_of(replies.begin(), replies.end(), [](const auto& reply) {
     return static_cast<size_t>(reply.holds_size()) >= shard::kHoldsMax;

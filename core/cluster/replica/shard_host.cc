@@ -62,6 +62,15 @@ void AddClockLag(uint64_t lag_ms, v1::ShardControl* control) {
   }
 }
 
+// The end of a backfill raises the read floor, so no hold can keep versions across it. Replicas of
+// every release refuse a hold without `taken_at`, as one that has ended.
+void RefuseHoldInBackfill(const shard::ShardStateView& state, v1::ShardControl* control) {
+  if (state.live_mode == v1::LIVE_FOLLOWER && state.import.unreadable() &&
+      control->take_hold().hold().keeps_versions_from() != 0) {
+    control->mutable_take_hold()->mutable_hold()->clear_taken_at();
+  }
+}
+
 }  // namespace
 
 ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
@@ -92,6 +101,7 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witne
   }
   if (request.has_control()) {
     AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
+    RefuseHoldInBackfill(leader_.state(), request.mutable_control());
   }
   if (request.has_read() && !request.read().for_copy()) parts_.NoteClient();
   const uint64_t id = ++last_request_;
