@@ -123,11 +123,16 @@ TEST_F(HeavyWorkTest, HeavyStatementsCauseNoElectionWhileWritesContinue) {
     EXPECT_TRUE(Run("TERMINATE TRANSACTION '" + id + "'", 2).ok());
     EXPECT_EQ(ToErrorInfo(endless.get()).reason(), v1::TERMINATED) << text;
   }
-  for (const char* text : {"MATCH p = (a:K {i: 1})-[*]->(b) RETURN size(collect(p))",
-                           "MATCH (a:K), (b:K), (c:K), (d:K), (e:K), (f:K), (g:K) "
-                           "RETURN count(DISTINCT [a.i, b.i, c.i, d.i, e.i, f.i, g.i])"}) {
+  const std::string tuples =
+      "MATCH (a:K), (b:K), (c:K), (d:K), (e:K), (f:K), (g:K) "
+      "WITH [a.i, b.i, c.i, d.i, e.i, f.i, g.i] AS t ";
+  const std::string paths = "MATCH p = (a:K {i: 1})-[*]->(b) RETURN size(collect(p))";
+  for (const std::string& text : {paths, tuples + "RETURN size(collect(t))"}) {
     EXPECT_THAT(Run(text).status().ToString(), HasSubstr("query.memory_budget")) << text;
   }
+  // The set of distinct values spills to disk, so only the timeout ends this one.
+  const std::string spills = tuples + "RETURN count(DISTINCT t)";
+  EXPECT_EQ(ToErrorInfo(Run(spills, 0, Duration::Seconds(10)).status()).reason(), v1::TIMED_OUT);
   EXPECT_EQ(Number("MATCH (:Hub)-[r]->(k) RETURN sum(k.i)"), 40'000);
   EXPECT_EQ(ToErrorInfo(Run(kDense, 0, Duration::Seconds(3)).status()).reason(), v1::TIMED_OUT);
 
