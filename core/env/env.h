@@ -17,6 +17,7 @@
 
 namespace graphdb::env {
 
+class CacheFiles;
 class CsvFiles;
 class ObjectStores;
 class Workers;
@@ -44,6 +45,7 @@ struct Env {
   Workers* workers = nullptr;             // null: all work runs on the deterministic thread
   CsvFiles* csv_files = nullptr;          // null: LOAD CSV is refused
   ObjectStores* object_stores = nullptr;  // null: backups are refused
+  CacheFiles* cache_files = nullptr;      // null: the read cache uses only memory
 };
 
 }  // namespace graphdb::env

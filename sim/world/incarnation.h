@@ -5,6 +5,7 @@
 
 #include <memory>
 
+#include "sim/env/sim_cache_files.h"
 #include "sim/env/sim_workers.h"
 #include "sim/world/world.h"
 
@@ -25,8 +26,9 @@ struct World::Incarnation {
         process(world.loop_, life),
         workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
         stores(scheduler, world.bucket_, streams.Stream("sim.bucket", 0)),
-        env{clock,   scheduler, network,           disk,   *kv, streams, log, process,
-            nullptr, &workers,  &world.csv_files_, &stores} {}
+        cache_files(slot.saved_cache, slot.disk_faults, streams.Stream("sim.cache_files", 0)),
+        env{clock,   scheduler, network,           disk,    *kv,         streams, log, process,
+            nullptr, &workers,  &world.csv_files_, &stores, &cache_files} {}
 
   const Life life;
   SimClock clock;
@@ -39,6 +41,7 @@ struct World::Incarnation {
   SimProcess process;
   SimWorkers workers;
   SimObjectStores stores;
+  SimCacheFiles cache_files;
   env::Env env;
   std::unique_ptr<Program> program;
 };

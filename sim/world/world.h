@@ -224,6 +224,8 @@ class World {
     return gateway == reserved_.first && client != reserved_.second;
   }
   // What LOAD CSV reads, on every node.
+  // The saved file of the read cache.
+  std::string& saved_cache(NodeId node) { return slots_[node.value()].saved_cache; }
   SimCsvFiles& csv_files() { return csv_files_; }
   SimBucket& bucket() { return bucket_; }
 
@@ -274,6 +276,7 @@ class World {
   struct Slot {
     SimDiskState disk_state;
     std::unique_ptr<EngineStore> engine_store;
+    std::string saved_cache;  // it is not replaced with the disk, so that stale ones occur
     DiskFaults disk_faults;
     KvFaults kv_faults;
     std::unique_ptr<Incarnation> live;
