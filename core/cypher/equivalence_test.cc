@@ -12,6 +12,7 @@
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/memory_spill.h"
 #include "core/cypher/testing/run_query.h"
+#include "core/env/memory_cache_files.h"
 #include "core/env/random.h"
 #include "gtest/gtest.h"
 
@@ -234,6 +235,7 @@ MemoryGraph RandomGraph(Generator& generator) {
 // The counts are wrong on purpose.
 graph::Catalog RandomCatalog(Generator& generator) {
   graph::Catalog catalog;
+  catalog.searches_types = true;
   for (const char* label : {"", "A", "B"}) {
     for (const std::vector<std::string>& properties :
          std::vector<std::vector<std::string>>{{"p"}, {"q"}, {"i"}, {"p", "q"}, {"q", "p"}}) {
@@ -350,8 +352,8 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheKindsOfIndexes) {
       plans += plan;
     }
   }
-  for (const char* feature :
-       {"RelationshipIndexSeek", "RelationshipIndexScan", " CONTAINS", " WITHIN"}) {
+  for (const char* feature : {"RelationshipIndexSeek", "RelationshipIndexScan",
+                              "RelationshipTypeScan", " CONTAINS", " WITHIN"}) {
     EXPECT_TRUE(absl::StrContains(plans, feature)) << "no plan had " << feature;
   }
 }
@@ -368,6 +370,16 @@ std::shared_ptr<const graph::GraphStatistics> RandomStatistics(Generator& genera
     }
   }
   return statistics;
+}
+
+image::ImageRef EditInSomeSpace(Generator& generator, const image::ImageRef& image,
+                                const GraphState& from, const GraphState& to, bool has_files) {
+  std::string saved;
+  env::MemoryCacheFiles files(saved);
+  image::ImageSpace space;
+  if (generator.Below(8) == 0) space.memory_bytes = image->footprint().memory() - 400;
+  if (has_files) return *EditImage(image, from, to, {image->footprint().fixed, &files});
+  return EditImage(image, from, to, space).value_or(*ImageOf(to, image->block_bits));
 }
 
 TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
@@ -387,9 +399,7 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
       if (i % kStatementsPerChange == 0) {
         const GraphState before = graph.state;
         ASSERT_TRUE(RunQuery(graph, generator.Statement("@change;")).ok());
-        const size_t bytes_max = generator.Below(8) == 0 ? image->bytes() - 400 : SIZE_MAX;
-        image = EditImage(image, before, graph.state, bytes_max)
-                    .value_or(*ImageOf(graph.state, block_bits));
+        image = EditInSomeSpace(generator, image, before, graph.state, seed % 2 == 0);
         incomplete_images += image->node_properties.complete() ? 0 : 1;
       }
       const std::string text = generator.Statement("@analysis;");

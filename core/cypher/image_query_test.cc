@@ -20,7 +20,7 @@ class ImageQueryTest : public testing::Test {
  protected:
   void Make(const std::string& text, size_t bytes_max = SIZE_MAX) {
     ASSERT_TRUE(RunQuery(graph_, text).ok());
-    options_.image = *ImageOf(graph_.state, 6, bytes_max);
+    options_.image = *ImageOf(graph_.state, 6, {bytes_max});
   }
   // The only row, or the error.
   std::string Ask(const std::string& text) {
@@ -104,7 +104,7 @@ TEST_F(ImageQueryTest, ADroppedColumnIsReadFromTheShards) {
   Make(absl::StrCat("UNWIND range(1, 200) AS i CREATE (:N {i: i, text: '", std::string(1000, 'x'),
                     "' + i})"),
        /*bytes_max=*/20'000);
-  EXPECT_LE(options_.image->bytes(), 20'000u);
+  EXPECT_LE(options_.image->footprint().memory(), 20'000u);
   UseTasks(1);
   EXPECT_EQ(Ask("MATCH (n:N) RETURN sum(n.i)"), "[20100]");
   EXPECT_EQ(last_.calls.get_nodes, 0);
@@ -144,7 +144,7 @@ TEST_F(ImageQueryTest, KeysAboveTheLimitAreReadFromTheShards) {
 
 TEST_F(ImageQueryTest, AGraphAboveALimitHasNoImage) {
   Make(kHub);
-  EXPECT_THAT(ImageOf(graph_.state, 6, 10'000).status().message(), HasSubstr("query.read_cache"));
+  EXPECT_THAT(ImageOf(graph_.state, 6, {10'000}).status().message(), HasSubstr("query.read_cache"));
   GraphState labels;
   GraphState types = graph_.state;
   const ElementId hub = types.nodes.begin()->first;

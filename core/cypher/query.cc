@@ -67,6 +67,7 @@ bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
 bool Plan::Exceeds(const image::GraphImage& image) const {
+  if (matches_relationships_ && !image.has_relationships) return true;
   return reads_relationship_properties_ && !image.relationship_properties.complete();
 }
 
@@ -119,6 +120,7 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->changes_schema_ = analysis.changes_schema;
   plan->needs_admin_ = analysis.needs_admin;
   plan->calls_builtin_ = analysis.calls_builtin;
+  plan->matches_relationships_ = analysis.matches_relationships;
   plan->uses_graph_ = analysis.uses_graph;
   plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {

@@ -85,6 +85,7 @@ struct Catalog {
   std::map<std::string, uint64_t, std::less<>> types;
   // If set, the plan is for an image of the graph with these statistics, which replace the counts.
   std::shared_ptr<const GraphStatistics> of_image;
+  bool searches_types = false;  // relationships of a rare type can be found without an index
 };
 
 }  // namespace graphdb::graph

@@ -83,13 +83,14 @@ CodedQuery::CodedQuery(const Vector& query, bool is_euclidean)
 VectorCodes::VectorCodes(size_t dimensions) : width_(WidthOf(dimensions)) {}
 
 void VectorCodes::Add(const Vector& vector) {
-  codes_.resize(codes_.size() + width_);
-  scales_.push_back(Encode(vector, kStoredMax, codes_.data() + codes_.size() - width_));
+  std::vector<int8_t> code(width_);
+  scales_.Append(Encode(vector, kStoredMax, code.data()));
+  codes_.AppendAll(code);
 }
 
 void VectorCodes::ShrinkToFit() {
-  codes_.shrink_to_fit();
-  scales_.shrink_to_fit();
+  codes_.ShrinkToFit();
+  scales_.ShrinkToFit();
 }
 
 // By the Cauchy-Schwarz inequality, an error of a direction changes a cosine by at most its length.

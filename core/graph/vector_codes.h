@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/env/paged_array.h"
 #include "core/graph/vector.h"
 
 namespace graphdb::graph {
@@ -41,15 +42,16 @@ class VectorCodes {
   void Add(const Vector& vector);
   void ShrinkToFit();
   size_t size() const { return scales_.size(); }
-  size_t bytes() const { return codes_.capacity() + scales_.capacity() * sizeof(CodeScale); }
+  size_t heap_bytes() const { return codes_.heap_bytes() + scales_.heap_bytes(); }
+  auto arrays() { return std::tie(codes_, scales_); }
 
   // Sets one bound for each vector. Requires a query with the same dimensions.
   void Bound(const CodedQuery& query, std::vector<double>* bounds) const;
 
  private:
   size_t width_;  // of a code, which is padded with zeros
-  std::vector<int8_t> codes_;
-  std::vector<CodeScale> scales_;
+  env::PagedArray<int8_t> codes_;
+  env::PagedArray<CodeScale> scales_;
 };
 
 }  // namespace graphdb::graph

@@ -57,6 +57,8 @@ inline constexpr uint32_t kSortedImportClusterVersion = 10;
 inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
 // Stores the checkpoint of a full snapshot in the state of the backup.
 inline constexpr uint32_t kResumedBackupClusterVersion = 10;
+// Shards scan for changes, search relationships by type alone, and rank full-text matches.
+inline constexpr uint32_t kLargeQueriesClusterVersion = 10;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs

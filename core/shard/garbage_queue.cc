@@ -83,6 +83,30 @@ void ScheduleWalk(bool elements, v1::ShardStateRecord* state) {
   state->clear_collect_after();
 }
 
+absl::StatusOr<Timestamp> ForEachGarbageKey(const env::KvReader& reader, ShardId shard,
+                                            const v1::ShardStateRecord& state, Timestamp after,
+                                            size_t keys_max,
+                                            absl::FunctionRef<void(absl::string_view)> visit) {
+  if (state.collect_due() == 0) return kMaxTimestamp;
+  const storage::KeyRange range = GarbageRange(shard);
+  const QueuePosition first = std::max(QueueHead(state.collection()), {after.value() + 1, 0});
+  const std::unique_ptr<env::KvIterator> it = reader.Iterate(GarbageKey(shard, first), range.end);
+  v1::GarbageRecord record;
+  for (size_t keys = 0; it->Valid(); it->Next(), keys += record.keys().size()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const QueuePosition position,
+                             ParseGarbageKey(it->key(), range.begin.size()));
+    if (keys >= keys_max && position.ts > after.value()) return after;
+    after = Timestamp(position.ts);
+    GRAPHDB_RETURN_IF_ERROR(ParseRecord("garbage record", it->value(), &record));
+    for (const std::string& key : record.keys()) {
+      GRAPHDB_RETURN_IF_ERROR(storage::LogicalKeyLength(key).status());
+      visit(key);
+    }
+  }
+  GRAPHDB_RETURN_IF_ERROR(it->status());
+  return kMaxTimestamp;
+}
+
 bool GarbageQueue::Add(std::vector<storage::GarbageItem> items) {
   const auto by_time = [](const auto& a, const auto& b) { return a.ts < b.ts; };
   if (!std::is_sorted(items.begin(), items.end(), by_time)) {

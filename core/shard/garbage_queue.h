@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
@@ -31,6 +32,13 @@ std::string RetentionClockKey(ShardId shard);
 // Schedules a walk over the shard's unique keys, and with `elements` over all its versions. It is
 // for garbage that has no item in the queue, such as that of versions which bypass the log.
 void ScheduleWalk(bool elements, v1::ShardStateRecord* state);
+
+// Gives `visit` the keys of the records above the timestamp `after`, until it has had about
+// `keys_max`. Returns the timestamp through which it has read them: kMaxTimestamp at the end.
+absl::StatusOr<Timestamp> ForEachGarbageKey(const env::KvReader& reader, ShardId shard,
+                                            const v1::ShardStateRecord& state, Timestamp after,
+                                            size_t keys_max,
+                                            absl::FunctionRef<void(absl::string_view)> visit);
 
 class GarbageQueue {
  public:

@@ -219,6 +219,7 @@ absl::StatusOr<v1::ImagePage> ReadImagePage(const env::KvReader& reader, ShardId
     ranges = *std::move(written);
     changed.emplace(since, ts);
   } else {
+    if (read.since() != 0) changed.emplace(Timestamp(read.since()), ts);
     const Tag tag = read.part() == v1::ImageRead::NODES ? Tag::kNode : Tag::kEdge;
     const storage::SlotSet slots = SlotsOf(state);
     for (const storage::SlotRange& span : slots.ranges()) {

@@ -14,8 +14,8 @@
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/page_relationships.h"
 #include "core/shard/index/search.h"
+#include "core/shard/index/search_aids.h"
 #include "core/shard/index/term_search.h"
-#include "core/shard/index/vector_search.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/unique_keys.h"
@@ -98,10 +98,13 @@ absl::StatusOr<v1::SearchResult> SearchAny(const SearchContext& context,
                                            const v1::SearchNodes& search,
                                            const ReadOptions& options) {
   if (search.has_constraint()) return SearchForConstraint(context, search);
-  if (search.has_terms()) return SearchTerms(context, search);
-  if (!search.has_vectors()) return Search(context, search);
-  VectorPartRef unkept;
-  return SearchVectors(context, search, options.vectors != nullptr ? options.vectors : &unkept);
+  SearchAids unkept;
+  SearchAids& aids = options.aids != nullptr ? *options.aids : unkept;
+  if (search.has_terms()) return SearchTerms(context, search, &aids.superseded);
+  if (!search.has_vectors()) return Search(context, search, aids.positions);
+  absl::StatusOr<v1::SearchResult> result = SearchVectors(context, search, &aids.vectors);
+  if (aids.files != nullptr) PageOutVectors(aids.vector_bytes_max, *aids.files, &aids.vectors);
+  return result;
 }
 
 absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Timestamp ts,

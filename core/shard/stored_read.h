@@ -24,7 +24,7 @@
 namespace graphdb::shard {
 
 class IntentFinder;
-struct VectorPart;
+struct SearchAids;
 
 // A ReadRequest that has been checked.
 struct StoredRead {
@@ -54,7 +54,7 @@ struct ReadOptions {
   // Each may be null. They must be of the state that the reader shows.
   storage::AdjacencyCache* cache = nullptr;
   storage::NodeCache* nodes = nullptr;
-  std::shared_ptr<const VectorPart>* vectors = nullptr;  // as SearchVectors takes it
+  SearchAids* aids = nullptr;
 };
 
 absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const StoredRead& read,

@@ -117,6 +117,10 @@ ResourcesConfig ReadResources(const YamlSection& node, const YamlSection& storag
   out.compaction_threads = static_cast<uint32_t>(compactions);
   query.Bytes("memory_budget", 16 * kMiB, kBytesMax, &out.memory_budget_bytes);
   query.Bytes("read_cache", 0, kBytesMax, &out.read_cache_bytes);
+  constexpr uint64_t kDiskBytesMax = uint64_t{16} << 40;
+  query.Bytes("read_cache_disk", 0, kDiskBytesMax, &out.read_cache_disk_bytes);
+  query.Bytes("statement_memory", 4 * kMiB, kBytesMax, &out.statement_memory_bytes);
+  query.Bytes("statement_disk", 0, kDiskBytesMax, &out.statement_disk_bytes);
   uint64_t threads = out.worker_threads;
   query.Integer("worker_threads", 1, kWorkerThreadsMax, &threads);
   out.worker_threads = static_cast<uint32_t>(threads);

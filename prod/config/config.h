@@ -156,12 +156,15 @@ bool IsEndpoint(absl::string_view url);
 
 // The defaults depend on the machine (machine.h).
 struct ResourcesConfig {
-  uint64_t block_cache_bytes = 0;     // storage.block_cache
-  uint64_t node_cache_bytes = 0;      // storage.node_cache
-  uint64_t write_buffer_bytes = 0;    // storage.write_buffer
-  uint64_t memory_budget_bytes = 0;   // query.memory_budget
-  uint64_t read_cache_bytes = 0;      // query.read_cache
-  uint32_t worker_threads = 0;        // query.worker_threads
+  uint64_t block_cache_bytes = 0;                      // storage.block_cache
+  uint64_t node_cache_bytes = 0;                       // storage.node_cache
+  uint64_t write_buffer_bytes = 0;                     // storage.write_buffer
+  uint64_t memory_budget_bytes = 0;                    // query.memory_budget
+  uint64_t read_cache_bytes = 0;                       // query.read_cache
+  uint64_t read_cache_disk_bytes = uint64_t{1} << 40;  // query.read_cache_disk
+  uint64_t statement_memory_bytes = 512u << 20;        // query.statement_memory
+  uint64_t statement_disk_bytes = uint64_t{1} << 40;   // query.statement_disk
+  uint32_t worker_threads = 0;                         // query.worker_threads
   uint64_t slow_statement_ms = 1000;  // query.slow_threshold; 0: no statement is logged
   uint32_t compaction_threads = 0;    // storage.compaction_threads
   uint32_t subcompactions = 1;

@@ -93,12 +93,24 @@ void AddWork(const Sample& sample, Families* out) {
              static_cast<double>(sample.requests_waiting_for_turn));
   out->Counter("graphdb_turn_wait_seconds_total", "Time that requests have waited after conflicts",
                static_cast<double>(sample.waited_for_turn_ns) / 1e9);
-  out->Gauge("graphdb_read_cache_bytes", "Size of the read cache; 0 while it is empty",
+  out->Gauge("graphdb_read_cache_bytes", "Memory of the read cache; 0 while it is empty",
              static_cast<double>(sample.read_cache_bytes));
   out->Counter("graphdb_read_cache_loads_total", "Times that the read cache has read the graph",
                static_cast<double>(sample.read_cache_loads));
   out->Counter("graphdb_read_cache_statements_total", "Statements that used the read cache",
                static_cast<double>(sample.read_cache_statements));
+  out->Gauge("graphdb_read_cache_disk_bytes", "Disk space of the read cache",
+             static_cast<double>(sample.read_cache_disk_bytes));
+  out->Counter("graphdb_read_cache_reuses_total",
+               "Times that a saved or outdated read cache was brought up to date",
+               static_cast<double>(sample.read_cache_reuses));
+  out->Counter("graphdb_read_cache_waits_total", "Statements that waited for the read cache",
+               static_cast<double>(sample.read_cache_waits));
+  out->Counter("graphdb_read_cache_misses_total",
+               "Statements that had to do without the read cache",
+               static_cast<double>(sample.read_cache_misses));
+  out->Counter("graphdb_statements_spilled_total", "Statements that used temporary files",
+               static_cast<double>(sample.statements_spilled));
   out->Gauge("graphdb_worker_jobs_queued", "Jobs that wait for a worker thread",
              static_cast<double>(sample.worker_jobs_queued));
   out->Gauge("graphdb_storage_write_stall", "1 while applying waits for flushes or compactions",

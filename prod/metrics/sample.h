@@ -46,6 +46,11 @@ struct Sample {
   uint64_t read_cache_bytes = 0;
   uint64_t read_cache_loads = 0;
   uint64_t read_cache_statements = 0;
+  uint64_t read_cache_disk_bytes = 0;
+  uint64_t read_cache_reuses = 0;
+  uint64_t read_cache_waits = 0;
+  uint64_t read_cache_misses = 0;
+  uint64_t statements_spilled = 0;
   uint64_t worker_jobs_queued = 0;
   bool write_stall = false;
   std::string problem;  // why the node is not ready; may be empty

@@ -53,9 +53,14 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->reservations = work.reservations_total;
   sample->requests_waiting_for_turn = work.waiting_for_turn;
   sample->waited_for_turn_ns = work.waited_for_turn_ns_total;
-  sample->read_cache_bytes = work.read_cache_bytes;
-  sample->read_cache_loads = work.read_cache_loads_total;
-  sample->read_cache_statements = work.read_cache_statements_total;
+  sample->read_cache_bytes = work.read_cache.bytes;
+  sample->read_cache_loads = work.read_cache.loads_total;
+  sample->read_cache_statements = work.read_cache.statements_total;
+  sample->read_cache_disk_bytes = work.read_cache.disk_bytes;
+  sample->read_cache_reuses = work.read_cache.reuses_total;
+  sample->read_cache_waits = work.read_cache.waits_total;
+  sample->read_cache_misses = work.read_cache.misses_total;
+  sample->statements_spilled = work.spilled_total;
 }
 
 }  // namespace

@@ -35,6 +35,9 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.node_cache_bytes = config.resources.node_cache_bytes;
   options.memory_budget_bytes = config.resources.memory_budget_bytes;
   options.read_cache_bytes = config.resources.read_cache_bytes;
+  options.read_cache_disk_bytes = config.resources.read_cache_disk_bytes;
+  options.statement_memory_bytes = config.resources.statement_memory_bytes;
+  options.statement_disk_bytes = config.resources.statement_disk_bytes;
   options.slow_statement =
       Duration::Milliseconds(static_cast<int64_t>(config.resources.slow_statement_ms));
   options.holds.retention = Duration::Seconds(static_cast<int64_t>(config.holds.retention_seconds));

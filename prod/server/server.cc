@@ -16,6 +16,7 @@
 #include "prod/backup/targets.h"
 #include "prod/bolt/server.h"
 #include "prod/env/os_random.h"
+#include "prod/env/posix_cache_files.h"
 #include "prod/env/posix_disk.h"
 #include "prod/env/prod_process.h"
 #include "prod/env/stderr_event_log.h"
@@ -95,6 +96,7 @@ struct Server::Impl {
   std::unique_ptr<LoopbackNetwork> loopback;
   std::unique_ptr<GrpcNetwork> grpc_network;
   std::unique_ptr<GrpcRemote> remote;
+  std::unique_ptr<env::CacheFiles> cache_files;
   std::optional<ThreadPool> workers;
   backup::Targets backup_targets{config.backup, &loop};
   std::optional<env::Env> env;
@@ -134,6 +136,10 @@ absl::Status Server::Impl::OpenStorage() {
     RestartIfReplaced(config, reason, log);
   });
   space.emplace(config);
+  cache_files = OpenCacheFiles(
+      config.storage.data_dir,
+      config.resources.read_cache_bytes > 0 ? config.resources.read_cache_disk_bytes : 0,
+      2 * space->min_free());
   const auto post = [this](absl::AnyInvocable<void()> callback) {
     loop.Post("io.done", std::move(callback));
   };
@@ -397,7 +403,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
       impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random, impl.log, impl.process,
       impl.remote.get(), &*impl.workers,
       config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder,
-      &impl.backup_targets});
+      &impl.backup_targets, impl.cache_files.get()});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices());
   impl.WatchReadiness();

@@ -58,6 +58,8 @@ TEST(ReadCacheTest, AStatementStopsWaitingForALoadInTime) {
   ASSERT_EQ(first.rows_size(), 1);
   EXPECT_EQ(first.rows(0).values(0).int_value(), 300);
   EXPECT_FALSE(IsCached(first));
+  EXPECT_NE(first.DebugString().find("without the read cache: it is being loaded"),
+            std::string::npos);
   loads.cluster().RunFor(Duration::Seconds(5));
   EXPECT_TRUE(IsCached(loads.Run(kScan, timeout_ms))) << "the load has continued";
 }

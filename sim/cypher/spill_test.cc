@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/cluster/node/node.h"
 #include "sim/cypher/test_cluster.h"
 
 namespace graphdb::sim {
@@ -27,6 +28,21 @@ TEST(SimulatedSpillTest, OnlyTheStatementFailsWhenTheDiskIsShort) {
   const v1::ClientResponse answer = run(large, 1u << 30);
   ASSERT_EQ(answer.rows().rows_size(), 1) << answer.error().message();
   EXPECT_EQ(answer.rows().rows(0).values(0).int_value(), 90'000);
+}
+
+TEST(SimulatedSpillTest, AStatementHasItsOwnMemoryAndDisk) {
+  const auto limit = [](cluster::NodeOptions* node) {
+    node->statement_memory_bytes = 4u << 20;
+    node->statement_disk_bytes = 1u << 20;
+  };
+  TestCluster cluster({}, limit, {.nodes = 1, .shards = 1});
+  v1::ClientRequest request;
+  request.mutable_query()->set_text(
+      "UNWIND range(1, 300) AS a UNWIND range(1, 300) AS b RETURN count(DISTINCT [a, b])");
+  request.set_timeout_ms(600'000);
+  EXPECT_THAT(cluster.Call(NodeId(0), request).response.error().message(),
+              testing::HasSubstr("query.statement_disk"));
+  EXPECT_EQ(cluster.world().program(NodeId(0))->cluster_node()->work().spilled_total, 1u);
 }
 
 }  // namespace

@@ -118,8 +118,9 @@ TEST(SimulatedTckTest, EveryCasePassesOnOneShard) {
   ExpectEveryCasePasses({.nodes = 1, .shards = 1}, WithReadCache());
 }
 
-TEST(SimulatedTckTest, EveryCasePassesWithSpills) {
-  RunOptions options = WithReadCache();
+TEST(SimulatedTckTest, EveryCasePassesWithTinyBudgets) {
+  RunOptions options;
+  options.knobs.read_cache_bytes = 1024;  // so nearly all blocks are in files
   options.knobs.batch_rows = 1;
   const cypher::EarlySpills early(1);
   ExpectEveryCasePasses({.nodes = 1, .shards = 1}, options);

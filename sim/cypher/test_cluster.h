@@ -47,6 +47,17 @@ class TestCluster {
     return std::move(**answer);
   }
 
+  // Runs a statement on the first node. It must succeed.
+  v1::QueryRows Query(const std::string& text, const std::string& at = "") {
+    v1::ClientRequest request;
+    request.mutable_query()->set_text(text);
+    request.set_at(at);
+    request.set_timeout_ms(60'000);
+    const v1::ClientResponse response = Call(NodeId(0), request).response;
+    GRAPHDB_CHECK(!response.has_error()) << text << ": " << response.error().message();
+    return response.rows();
+  }
+
  private:
   static RunOptions Shaped(RunOptions options, ClusterShape shape) {
     options.nodes = shape.nodes;

@@ -91,6 +91,33 @@ MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::Re
   return std::nullopt;
 }
 
+MaybeViolation CheckShortList(const env::KvReader& engine, ShardId shard,
+                              const txn::ShortLists::Subject& subject, const txn::ShortList& list) {
+  const v1::ShardStateRecord state = StoredState(engine, shard);
+  if (list.lineage != shard::LineageOf(state)) return std::nullopt;
+  MaybeViolation violation;
+  const auto check = [&](const storage::VersionView& version) {
+    const absl::string_view position = shard::PositionOfKey(version.key);
+    if (version.tombstone || !storage::IsElementKey(version.key) || position >= list.scanned_to)
+      return;
+    const auto& [relationships, label, lacking] = subject;
+    const graph::Node element = shard::DecodeElement(version.key, version.value).value();
+    if (!element.HasLabel(label) || element.properties.contains(lacking)) return;
+    const auto covers = [&](const auto& entry) {
+      return position.substr(0, entry.first.size()) == entry.first && entry.second == kMaxTimestamp;
+    };
+    if (absl::c_any_of(list.until, covers)) return;
+    const uint64_t id = element.id.value();
+    violation = Mismatch("caches", absl::StrCat("element ", id, " in the short list of :", label),
+                         "an entry", "none", {.groups = {shard}, .elements = {id}});
+  };
+  const Tag tag = std::get<bool>(subject) ? Tag::kEdge : Tag::kNode;
+  for (const v1::SlotRange& slots : state.slots()) {
+    ForEachNewest(engine, KeysOfSlots(tag, slots.first(), slots.last()), kMaxTimestamp, check);
+  }
+  return violation;
+}
+
 MaybeViolation CheckVectorPart(const env::KvReader& engine, ShardId shard, const std::string& name,
                                const shard::VectorPart& part) {
   const v1::ShardStateRecord state = StoredState(engine, shard);

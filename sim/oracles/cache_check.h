@@ -10,6 +10,7 @@
 #include "core/shard/index/vector_search.h"
 #include "core/storage/adjacency_cache.h"
 #include "core/storage/node_cache.h"
+#include "core/txn/leader/short_lists.h"
 #include "sim/check/history.h"
 
 namespace graphdb::sim {
@@ -23,5 +24,7 @@ MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::Re
 // `name` is as shard::VectorPartName makes it.
 MaybeViolation CheckVectorPart(const env::KvReader& engine, ShardId shard, const std::string& name,
                                const shard::VectorPart& part);
+MaybeViolation CheckShortList(const env::KvReader& engine, ShardId shard,
+                              const txn::ShortLists::Subject& subject, const txn::ShortList& list);
 
 }  // namespace graphdb::sim

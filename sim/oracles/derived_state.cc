@@ -222,6 +222,7 @@ void DerivedState::Impl::OnImage(NodeId id, const image::GraphImage& image, Time
   }
   credit_ -= kEventsPerElement * static_cast<int64_t>(model.elements() + shards.size());
   if (std::ssize(shards) != meta.map().shards_size()) return;
+  if (!image.has_relationships) model.ForgetRelationships();
   MaybeViolation violation = model.Check(image);
   if (violation)
     violation->message.insert(0, absl::StrCat("image of timestamp ", ts.value(), ", "));
@@ -298,6 +299,11 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
     Report(id, CheckNotReadyYet(node, memory.meta, view));
     Report(id, CheckAtMost("queued reads and writes", view.unanswered, kept.queued));
     if (!all) CheckLeases(id, view.group, kept, leader);
+    for (const auto& [subject, list] : kept.lists->lists()) {
+      if (credit_ < 0 && !all) continue;
+      credit_ -= 1 + versions_;
+      Report(id, CheckShortList(*engine, view.group, subject, *list));
+    }
     for (const auto& [name, part] : kept.vectors) {
       if ((credit_ < 0 && !all) || std::exchange(leader.vectors[name], part) == part) continue;
       credit_ -= kEventsPerElement * static_cast<int64_t>(1 + part->loaded);

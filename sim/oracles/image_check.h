@@ -19,6 +19,7 @@ class ImageModel {
  public:
   // Returns false if the shard no longer has the graph of that timestamp.
   bool AddShard(const env::KvReader& engine, ShardId shard, Timestamp ts);
+  void ForgetRelationships() { relationships_.clear(); }
   size_t elements() const { return nodes_.size() + relationships_.size(); }
   MaybeViolation Check(const image::GraphImage& image) const;
 

@@ -158,6 +158,15 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"footprint-tested-keys", 1, 2},
     {"vector-idle-uses", 1, 8},
     {"vector-cached-parts", 2, 16},
+    {"image-record-bytes", 64, 1024},
+    {"image-link-changes", 1, 8},
+    {"superseded-keys", 1, 8},
+    {"short-lists", 1, 2},
+    {"short-list-positions", 2, 32},
+    {"ranked-terms", 2, 16},
+    {"ranked-postings", 2, 8},
+    {"counted-posting-bytes", 1, 32},
+    {"type-scan-nodes", 1, 2},
 };
 
 }  // namespace graphdb::sim

@@ -218,8 +218,8 @@ constexpr Feature kFeatures[] = {
     Drawing(&DrawSearchPages, Statements("indexes", 25, 46, 4, 70, 1'500)),
     Statements("phantoms", 15, 55, 4, 60, 1'500),
     Statements("keys", 20, 51, 4, 70, 1'500),
-    Statements("search", 20, 57, 4, 60, 1'500),
-    Statements("search-edges", 15, 71, 4, 60, 1'500),
+    Drawing(&DrawShardSearches, Statements("search", 20, 57, 4, 60, 1'500)),
+    Drawing(&DrawShardSearches, Statements("search-edges", 15, 71, 4, 60, 1'500)),
 
     Setting("read-cache", 40, 43, 600, "cypher reports hubs transactions identities plans",
             "image. query.ran_in", &DrawReadCache),

@@ -87,6 +87,7 @@ void DrawBuilds(Random& rng, RunOptions* options);
 void DrawBuildsInUpgrade(Random& rng, RunOptions* options);
 void DrawLongPrepares(Random& rng, RunOptions* options);
 void DrawSearchPages(Random& rng, RunOptions* options);
+void DrawShardSearches(Random& rng, RunOptions* options);
 void DrawRewrites(Random& rng, RunOptions* options);
 void DrawLateAttempts(Random& rng, RunOptions* options);
 void DrawPowerLosses(Random& rng, RunOptions* options);

@@ -16,7 +16,7 @@ void DrawSizes(Random& rng, NodeKnobs* knobs) {
   if (rng.Chance(1, 2)) knobs->txn_life_periods = uint32_t{4} << rng.Below(4);
 }
 
-// Simulated graphs are small, so blocks and tasks are too. A small budget drops columns.
+// Simulated graphs are small, so blocks and tasks are too. A small budget moves blocks to files.
 void DrawReadCache(Random& rng, RunOptions* options) {
   NodeKnobs* knobs = &options->knobs;
   knobs->image_block_bits = static_cast<uint32_t>(rng.Between(1, 3));

@@ -55,6 +55,12 @@ void DrawSearchPages(Random& rng, RunOptions* options) {
   options->knobs.thresholds["search-page-nodes"] = 1;
 }
 
+void DrawShardSearches(Random& rng, RunOptions* options) {
+  for (const char* const name : {"type-scan-nodes", "counted-posting-bytes"}) {
+    if (rng.Chance(2, 3)) options->knobs.thresholds[name] = 1;
+  }
+}
+
 // Each kind of search has its own way to find the transaction's own writes.
 void DrawRewrites(Random& rng, RunOptions* options) {
   constexpr const char* kVariants[] = {"rewrites", "rewrites", "keys-rewrites", "search-rewrites",

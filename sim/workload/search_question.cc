@@ -78,8 +78,11 @@ SearchQuestion DrawFullText(Random& rng) {
       PrefixQuery(a, second),           WordQuery(a, second)};
   SearchQuestion question;
   question.index = SearchQuestion::Index::kFullText;
-  question.clauses = absl::StrCat("CALL db.index.fulltext.<QUERY>('<INDEX>', '", queries[form],
-                                  "') YIELD <YIELD> AS e, score");
+  if (const size_t limit = (a.size() + second) % 6; limit < 3) question.count = 1 + limit;
+  const std::string options =
+      question.count == SIZE_MAX ? "" : absl::StrCat(", {limit: ", question.count, "}");
+  question.clauses = absl::StrCat("CALL db.index.fulltext.<QUERY>('<INDEX>', '", queries[form], "'",
+                                  options, ") YIELD <YIELD> AS e, score");
   question.expected = [a, b, second, form](const SearchedElements& elements) {
     const NaiveTexts texts = TextsOf(elements);
     if (form == 3) return ScorePhrase(texts, {a, b});
@@ -131,6 +134,9 @@ SearchQuestion DrawCondition(Random& rng) {
       return Where(absl::StrCat("e.key = ", number),
                    [number](const SearchedElement& e) { return e.key == number; });
     case 1:
+      // No index serves the first form, so it scans the label or the type.
+      if (number % 2 == 1)
+        return Where("id(e) + 0 = id(e)", [](const SearchedElement&) { return true; });
       return Where(absl::StrCat("e.key >= ", number),
                    [number](const SearchedElement& e) { return e.key >= number; });
     case 2:

@@ -128,9 +128,12 @@ struct NodeOptions {
   uint32_t snapshot_page_entries = 2'000;  // read at once
   // The newest cluster version that this program knows: more in the simulator alone.
   uint32_t newest_version = shard::kNewestClusterVersion;
-  uint64_t memory_budget_bytes = uint64_t{1} << 30;  // query.memory_budget
-  uint64_t read_cache_bytes = uint64_t{1} << 30;     // query.read_cache; 0: there is none
-  Duration slow_statement = Duration::Seconds(1);    // query.slow_threshold; 0: none is logged
+  uint64_t memory_budget_bytes = uint64_t{1} << 30;    // query.memory_budget
+  uint64_t read_cache_bytes = uint64_t{1} << 30;       // query.read_cache; 0: there is none
+  uint64_t read_cache_disk_bytes = uint64_t{1} << 40;  // query.read_cache_disk
+  uint64_t statement_memory_bytes = 512u << 20;        // query.statement_memory
+  uint64_t statement_disk_bytes = uint64_t{1} << 40;   // query.statement_disk
+  Duration slow_statement = Duration::Seconds(1);      // query.slow_threshold; 0: none is logged
   HoldOptions holds;
   LiveOptions live;
   HistoryOptions history;

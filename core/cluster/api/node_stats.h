@@ -74,6 +74,16 @@ struct AdjacencyStats {
   uint64_t bytes = 0;
 };
 
+struct ReadCacheStats {
+  uint64_t bytes = 0;  // of memory
+  uint64_t disk_bytes = 0;
+  uint64_t loads_total = 0;
+  uint64_t reuses_total = 0;  // of an image that was saved or had fallen behind
+  uint64_t statements_total = 0;
+  uint64_t waits_total = 0;
+  uint64_t misses_total = 0;
+};
+
 // Of the client requests that this node runs. The totals count from its start.
 struct WorkStats {
   uint64_t running = 0;
@@ -89,9 +99,8 @@ struct WorkStats {
   uint64_t reservations_total = 0;
   uint64_t waiting_for_turn = 0;
   uint64_t waited_for_turn_ns_total = 0;
-  uint64_t read_cache_bytes = 0;
-  uint64_t read_cache_loads_total = 0;
-  uint64_t read_cache_statements_total = 0;
+  uint64_t spilled_total = 0;
+  ReadCacheStats read_cache;
 };
 
 }  // namespace graphdb::cluster

@@ -73,6 +73,14 @@ ShardAnswer WithCopyChecks(const NodeOptions& options, env::Env& env, const Grou
       answer(std::move(response));
     };
   }
+  if (request.read().has_image() && request.read().image().part() != v1::ImageRead::CHANGES) {
+    return [&group, answer = std::move(answer)](v1::ShardResponse response) mutable {
+      if (response.read().has_image()) {
+        response.mutable_read()->mutable_image()->set_applied_index(group.applied().index.value());
+      }
+      answer(std::move(response));
+    };
+  }
   if (request.has_changes() && !GRAPHDB_MUTANT("rule-K1.change-log")) {
     return [&options, &env, &group, shard, range = request.changes(),
             answer = std::move(answer)](v1::ShardResponse response) mutable {

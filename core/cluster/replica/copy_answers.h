@@ -18,6 +18,7 @@ using ShardAnswer = absl::AnyInvocable<void(v1::ShardResponse)>;
 
 // Returns `answer`, preceded by what `request` needs:
 //   - A read for a copy names this node.
+//   - A page of a scan for the read cache says what this replica has applied (rule R1).
 //   - A page of the change log that lacks a stored record is replaced by a refusal that names
 //     the damage, and `group` is told.
 //   - The reply to a control entry says if the digest of a live migration contradicts the counts.

@@ -48,6 +48,7 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.run_program = cypher::RunFragment;
   out.inline_read_steps = options.tuning.inline_read_steps;
   out.vector_cache_bytes = options.read_cache_bytes / 2 / options.num_shards;
+  if (options.read_cache_bytes > 0) out.cache_files = env.cache_files;
   if (env.workers != nullptr) out.take_snapshot = [&kv = env.kv] { return kv.Snapshot(); };
   return out;
 }
@@ -227,6 +228,7 @@ absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
   }
   cache_.OnBatch(*batch);
   nodes_.OnBatch(*batch);
+  leader_.OnBatch(*batch);
   return absl::OkStatus();
 }
 

@@ -42,6 +42,9 @@ const graph::Catalog& CatalogCache::Get() {
         catalog_.indexes.push_back(schema::FromProto(index.definition()));
     }
   }
+  const bool searches_types =
+      context_.host.Meta().cluster_version() >= shard::kLargeQueriesClusterVersion;
+  if (std::exchange(catalog_.searches_types, searches_types) != searches_types) ++catalog_.version;
   const Instant now = context_.env.clock.Monotonic();
   if (!counted_at_.has_value() || now - *counted_at_ >= kCountPeriod) {
     counted_at_ = now;
@@ -95,6 +98,7 @@ void CatalogCache::ReadCounts() {
     return;
   }
   now.version = catalog_.version + 1;
+  now.searches_types = catalog_.searches_types;
   now.indexes = std::move(catalog_.indexes);
   catalog_ = std::move(now);
 }

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/env/workers.h"
 #include "core/storage/image/image_editor.h"
 
 namespace graphdb::cluster::statement {
@@ -22,22 +23,29 @@ constexpr Threshold kShortLoadElements{"image-short-load", 4'000'000};
 constexpr uint64_t kWaitDivisor = 4;
 // No statement waits for a load that, at this speed, ends after half of the statement's time.
 constexpr Duration kLoadPerElement = Duration::Microseconds(2);
+constexpr int64_t kSavedBytesPerMicrosecond = 50;
 // Applying a change costs about as much as reading this many elements from the shards.
 constexpr uint64_t kReadsPerChange = 16;
 constexpr uint64_t kBytesPerChange = 64;
 constexpr Threshold kSmallGraphElements{"image-small-graph", 1000};
 
 constexpr Duration kUnusedMax = Duration::Seconds(3600);
+constexpr Duration kTrimPeriod = Duration::Seconds(1);
 constexpr Duration kPauseMin = Duration::Seconds(1);
+// A load that did not fit is tried again, because the disk may have more space by then.
+constexpr Duration kTooLargePause = Duration::Seconds(600);
 constexpr int64_t kPausesPerFailedLoad = 10;  // times its duration
 constexpr Threshold kCallsPerExpectation{"image-expected-calls", 64};
 constexpr Threshold kExpectationsMax{"image-expectations", 1000};
 constexpr size_t kExpectedTextBytesMax = 8u << 10;
 
+constexpr char kOtherOrigin[] =
+    "the cluster has been recovered, or damage has been found or repaired";
+
 // It would fail again, unlike a shard that has no leader for a moment.
 bool IsLasting(const absl::Status& status) {
   return absl::IsFailedPrecondition(status) || absl::IsResourceExhausted(status) ||
-         absl::IsDataLoss(status);
+         absl::IsDataLoss(status) || absl::IsOutOfRange(status);
 }
 
 template <typename T>
@@ -58,13 +66,18 @@ Task<T> AwaitFor(env::Scheduler& scheduler, Completion<T> done, Duration patienc
   co_return value;
 }
 
-}  // namespace
-
-ImageSource ImageCache::Source() const {
-  return {transactions_.client(), context_.env.workers,
-          static_cast<int>(context_.options.tuning.image_block_bits),
-          context_.options.read_cache_bytes};
+std::string DescribeImage(const image::GraphImage& image) {
+  const image::Footprint size = image.footprint();
+  const bool complete =
+      image.node_properties.complete() && image.relationship_properties.complete();
+  return absl::StrCat(
+      "the read cache holds ", image.nodes.live(), " nodes and ", image.relationships.live(),
+      " relationships in ", size.memory() >> 20, " MiB",
+      size.mapped == 0 ? "" : absl::StrCat(" and ", size.mapped >> 20, " MiB on disk"),
+      complete ? "" : ", without some of their properties");
 }
+
+}  // namespace
 
 bool ImageCache::IsEnabled() const {
   return context_.options.read_cache_bytes > 0 && Now() >= paused_until_ &&
@@ -94,15 +107,29 @@ uint64_t ImageCache::ExpectedReads(absl::string_view text) {
   return reads < ReadsWorthAnImage() ? 0 : reads;
 }
 
-Task<image::ImageRef> ImageCache::Open(Timestamp ts, uint64_t reads, TimeLimit limit) {
+bool ImageCache::Serves(Need need) const {
+  return newest_.has_value() && (newest_->image->has_relationships || !need.relationships);
+}
+
+uint64_t ImageCache::ElementsFor(Need need) const {
+  const graph::Catalog& counts = catalog_.Get();
+  return counts.nodes + (need.relationships ? counts.relationships : 0);
+}
+
+Task<image::ImageRef> ImageCache::Open(Timestamp ts, Need need, TimeLimit limit,
+                                       Experience* experience) {
+  // It may wait for the file, for a load of nodes alone, and after an image that is too old.
+  constexpr int kAttempts = 3;
   env::Scheduler& scheduler = context_.env.scheduler;
   const Instant halfway = limit.begun + (limit.deadline - limit.begun) / 2;
-  // The second attempt follows an image that has turned out to be too old.
-  for (int attempt = 0; attempt < 2 && IsEnabled() && Now() < limit.deadline; ++attempt) {
-    if (!newest_.has_value()) {
-      if (!LoadFor(reads, halfway)) break;
-      Task<bool> loaded = AwaitFor(scheduler, waiting_.emplace_back(), halfway - Now());
-      if (!co_await std::move(loaded) || !newest_.has_value()) break;
+  for (int attempt = 0; attempt < kAttempts && IsEnabled() && Now() < limit.deadline; ++attempt) {
+    if (!Serves(need)) {
+      if (!LoadFor(need, halfway) || !loading_.has_value()) break;
+      const Instant begun = Now();
+      Task<bool> load = AwaitFor(scheduler, loading_->waiting.emplace_back(), halfway - begun);
+      (void)co_await std::move(load);
+      experience->waited = experience->waited.value_or(Duration()) + (Now() - begun);
+      if (!Serves(need)) continue;
     }
     used_at_ = Now();
     unused_changes_ = 0;
@@ -113,105 +140,174 @@ Task<image::ImageRef> ImageCache::Open(Timestamp ts, uint64_t reads, TimeLimit l
     const Duration patience = std::max({halfway - Now(), (limit.deadline - Now()) / 4, Duration()});
     image::ImageRef image = co_await AwaitFor(scheduler, moved, patience);
     if (image != nullptr) {
-      ++opened_;
-      missed_ = 0;
+      ++totals_.statements_total;
+      if (image->has_relationships) missed_ = 0;
+      experience->lack.clear();
       co_return image;
     }
     if (newest_.has_value()) break;
   }
+  if (Serves(need)) {
+    experience->lack = "the shards did not give their changes";
+  } else if (need.reads > 0) {
+    experience->lack = loading_.has_value() ? "it is being loaded" : obstacle_;
+  }
   co_return nullptr;
 }
 
-bool ImageCache::LoadFor(uint64_t reads, Instant until) {
-  const graph::Catalog& counts = catalog_.Get();
-  const uint64_t elements = counts.nodes + counts.relationships;
-  const bool fits =
-      (too_large_ == 0 || elements < too_large_) &&
-      image::LeastBytes(counts.nodes, counts.relationships) <= context_.options.read_cache_bytes;
-  if (!loading_since_ && fits && dropped_.expired() && reads + missed_ >= elements / kLoadDivisor) {
-    loading_since_ = Now();
-    Spawn(Load(), [this](bool loaded) {
-      loading_since_.reset();
-      for (Completion<bool>& waiter : std::exchange(waiting_, {})) ResolveOnce(waiter, loaded);
-    });
-  }
-  if (!loading_since_.has_value()) return false;
-  const Instant expected_end = *loading_since_ + kLoadPerElement * static_cast<int64_t>(elements);
-  return std::max(expected_end, Now()) < until &&
-         reads >= elements / (elements <= kShortLoadElements() ? kLoadDivisor : kWaitDivisor);
+void ImageCache::Count(const Experience& experience) {
+  totals_.waits_total += experience.waited.has_value() ? 1 : 0;
+  totals_.misses_total += experience.lack.empty() ? 0 : 1;
 }
 
-Task<bool> ImageCache::Load() {
-  const Instant begun = Now();
+bool ImageCache::LoadFor(Need need, Instant until) {
+  const uint64_t nodes = catalog_.Get().nodes;
+  const uint64_t elements = ElementsFor(need);
+  if (!loading_ && Now() >= next_load_ && dropped_.expired() &&
+      need.reads + missed_ >= elements / kLoadDivisor) {
+    const uint64_t space =
+        context_.options.read_cache_bytes +
+        (context_.env.cache_files != nullptr ? context_.options.read_cache_disk_bytes : 0);
+    constexpr char kTooLarge[] =
+        "the graph does not fit into query.read_cache and query.read_cache_disk";
+    if ((too_large_ == 0 || elements < too_large_) &&
+        image::LeastBytes(nodes, elements - nodes) <= space) {
+      BeginLoad(need.relationships ? Goal::kAll : Goal::kNodes,
+                kLoadPerElement * static_cast<int64_t>(elements - (newest_ ? nodes : 0)));
+    } else if (too_large_ == 0 && std::exchange(obstacle_, kTooLarge) != kTooLarge) {
+      Log(env::LogLevel::kWarning, "the read cache is not used: " + obstacle_);
+    }
+  }
+  return loading_.has_value() && std::max(loading_->expected_end, Now()) < until &&
+         need.reads >= elements / (elements <= kShortLoadElements() ? kLoadDivisor : kWaitDivisor);
+}
+
+void ImageCache::BeginLoad(Goal goal, Duration expected) {
+  loading_ = {Now() + expected, {}};
+  Spawn(Load(goal), [this, goal, begun = Now()](const absl::Status& status) {
+    // Just after a start, the shards may have no leaders yet.
+    has_tried_file_ = goal != Goal::kSaved || !absl::IsUnavailable(status);
+    if (!status.ok() && goal != Goal::kSaved) NoteFailedLoad(status, goal, Now() - begun);
+    Loading ended = std::exchange(loading_, std::nullopt).value_or(Loading());
+    for (Completion<bool>& waiter : ended.waiting) ResolveOnce(waiter, true);
+  });
+}
+
+void ImageCache::NoteFailedLoad(const absl::Status& status, Goal goal, Duration took) {
+  GRAPHDB_COVER("image.load_failed");
+  next_load_ = Now() + std::max(kPauseMin, took * kPausesPerFailedLoad);
+  obstacle_ = std::string(status.message());
+  if (absl::IsResourceExhausted(status)) {
+    too_large_ = std::max<uint64_t>(1, ElementsFor({0, goal == Goal::kAll}));
+  }
+  if (absl::IsResourceExhausted(status) || absl::IsDataLoss(status)) {
+    Log(env::LogLevel::kWarning, "the read cache is not used: " + obstacle_);
+  }
+}
+
+Task<absl::Status> ImageCache::Load(Goal goal) {
   const std::string origin = Origin();
-  DatedImage loaded;
+  if ((newest_ || behind_) && origin_ != origin) Drop(kOtherOrigin);
+  origin_ = origin;
+  used_at_ = Now();
+  if (!newest_ && !behind_ && file_.readable()) {
+    absl::StatusOr<DatedImage> saved = co_await file_.Read(StoreAndHistory());
+    if (saved.ok()) {
+      GRAPHDB_COVER("image.restored");
+      behind_ = *std::move(saved);
+    } else {
+      GRAPHDB_COVER("image.file_refused");
+      Log(env::LogLevel::kInfo,
+          absl::StrCat("the saved read cache is not used: ", saved.status().message()));
+    }
+  }
+  const Instant begun = Now();
+  std::optional<DatedImage> loaded;
   const txn::TransactionManager::Body body =
       [&](txn::GraphTransaction& transaction) -> txn::AsyncOr<std::string> {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(loaded, co_await LoadImage(Source(), transaction.start_ts()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(loaded, co_await ImageAt(transaction.start_ts(), goal));
     co_return std::string();
   };
   txn::RunRequest how;
   how.read_only = how.once = true;  // so the shards keep their journals meanwhile
-  const absl::Status status = (co_await transactions_.Run(how, body)).status();
-  if (!status.ok()) {
-    GRAPHDB_COVER("image.load_failed");
-    paused_until_ = Now() + std::max(kPauseMin, (Now() - begun) * kPausesPerFailedLoad);
-    if (absl::IsResourceExhausted(status)) {
-      too_large_ = std::max<uint64_t>(1, catalog_.Get().nodes + catalog_.Get().relationships);
-    }
-    if (absl::IsResourceExhausted(status) || absl::IsDataLoss(status)) {
-      context_.env.log.Log(env::LogLevel::kWarning, "read_cache",
-                           absl::StrCat("the read cache is not used: ", status.message()));
-    }
-    co_return false;
+  absl::Status status = (co_await transactions_.Run(how, body)).status();
+  if (origin != Origin()) status.Update(absl::FailedPreconditionError(kOtherOrigin));
+  if (!status.ok() || !loaded.has_value()) {
+    Free(&loaded);
+    co_return status;
   }
-  const image::GraphImage& image = *loaded.image;
-  const bool complete =
-      image.node_properties.complete() && image.relationship_properties.complete();
-  context_.env.log.Log(
-      env::LogLevel::kInfo, "read_cache",
-      absl::StrCat("the read cache holds ", image.nodes.live(), " nodes and ",
-                   image.relationships.live(), " relationships in ", image.bytes() >> 20, " MiB",
-                   complete ? "" : ", without some of their properties"));
-  if (listener_ && origin == Origin()) listener_(image, loaded.ts);
+  Log(env::LogLevel::kInfo, DescribeImage(*loaded->image));
+  if (listener_) listener_(*loaded->image, loaded->ts);
+  Free(&newest_);
+  Free(&behind_);
   newest_ = std::move(loaded);
-  origin_ = origin;
-  ++loads_;
+  dropped_.reset();
+  ++generation_;
+  if (too_large_ == 0) obstacle_.clear();
   moved_at_ = begun;
   used_at_ = Now();
   unused_changes_ = last_changes_ = missed_ = 0;
-  co_return true;
+  co_return absl::OkStatus();
+}
+
+txn::AsyncOr<DatedImage> ImageCache::ImageAt(Timestamp ts, Goal goal) {
+  absl::StatusOr<DatedImage> dated = absl::FailedPreconditionError("there is no image");
+  if (newest_.has_value()) dated = co_await MoveTo(ts);
+  if (!dated.ok() && behind_.has_value()) {
+    dated = co_await CatchUp(Source(), *behind_, ts, /*may_scan=*/goal != Goal::kSaved);
+    if (dated.ok()) ++totals_.reuses_total;
+    const bool scan_is_left = goal == Goal::kSaved && absl::IsOutOfRange(dated.status());
+    if (IsLasting(dated.status()) && !scan_is_left) Drop(dated.status().message());
+  }
+  if (goal == Goal::kSaved) co_return dated;
+  if (IsLasting(dated.status())) {
+    file_.Discard();
+    dated = co_await LoadNodes(Source(), ts);
+    if (dated.ok()) ++totals_.loads_total;
+  }
+  if (!dated.ok() || goal == Goal::kNodes || dated->image->has_relationships) co_return dated;
+  co_return co_await LoadRelationships(Source(), *std::move(dated));
 }
 
 txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
-  const uint64_t load = loads_;
+  const uint64_t generation = generation_;
   const bool forward = ts >= newest_->ts;
   absl::StatusOr<DatedImage> moved = *newest_;
   if (!GRAPHDB_MUTANT("rule-R2.applies-changes") &&
       (forward || !GRAPHDB_MUTANT("rule-R2.older-statement"))) {
     moved = co_await MoveImage(Source(), *std::move(moved), ts);
   }
-  if (!newest_.has_value() || load != loads_) co_return moved;
+  if (!newest_.has_value() || generation != generation_) co_return moved;
   if (origin_ != Origin()) {
-    Drop("the cluster has been recovered, or damage has been found or repaired");
-    co_return absl::FailedPreconditionError("the image is of another origin");
+    Drop(kOtherOrigin);
+    co_return absl::FailedPreconditionError(kOtherOrigin);
   }
   if (moved.ok() && listener_) listener_(*moved->image, ts);
   if (!moved.ok() && !IsLasting(moved.status())) paused_until_ = Now() + kPauseMin;
-  if (!moved.ok() && IsLasting(moved.status()) && forward) Drop(moved.status().message());
+  if (absl::IsOutOfRange(moved.status()) && forward) {
+    behind_.swap(newest_);
+  } else if (IsLasting(moved.status()) && forward) {
+    Drop(moved.status().message());
+  }
   if (!moved.ok() || ts <= newest_->ts) co_return moved;
   newest_ = *moved;
   moved_at_ = Now();
   last_changes_ = moved->changed_bytes / kBytesPerChange;
-  if (moved->image->deleted() > moved->image->elements() + kSmallGraphElements() ||
-      GRAPHDB_BUGGIFY("image.evicted")) {
+  if (moved->image->deleted() > moved->image->elements() + kSmallGraphElements()) {
     Drop("most of what it holds has been deleted");
+  } else if (GRAPHDB_BUGGIFY("image.evicted")) {
+    Free(&newest_);
   }
   co_return moved;
 }
 
 std::string ImageCache::Origin() const {
-  return absl::StrCat(context_.host.Meta().history().id(), " ", damage_changes_);
+  return absl::StrCat(StoreAndHistory(), " ", damage_changes_);
+}
+
+std::string ImageCache::StoreAndHistory() const {
+  return absl::StrCat(context_.identity.cluster_id, " ", context_.identity.store.value(), " ",
+                      context_.host.Meta().history().id());
 }
 
 // The image may have been loaded from a replica before its damage was known.
@@ -221,19 +317,50 @@ void ImageCache::WatchDamage() {
     const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
     if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
   }
-  if (std::exchange(damaged_nodes_, damaged) != damaged) ++damage_changes_;
+  if (std::exchange(damaged_nodes_, damaged) == damaged && !file_.TakeDamage()) return;
+  ++damage_changes_;
+  Drop(kOtherOrigin);
+}
+
+void ImageCache::WatchFiles() {
+  env::CacheFiles* const files = context_.env.cache_files;
+  if (files == nullptr) return;
+  if (Now() > next_load_ + kTooLargePause) too_large_ = 0;
+  if (next_trim_.has_value() ? Now() >= *next_trim_ : files->mapped_bytes() > 0) {
+    next_trim_ = files->mapped_bytes() > 0 ? std::optional(Now() + kTrimPeriod) : std::nullopt;
+    const uint64_t most = context_.options.read_cache_bytes;
+    const uint64_t room = most - std::min<uint64_t>(FootprintOfImage().memory(), most / 2);
+    (void)env::OnWorker(context_.env.workers, env::Workers::Lane::kBackground, "image.trim",
+                        [files, room] { return files->Trim(room), true; });
+  }
+  if (!newest_ && files->mapped_bytes() + files->saved_bytes() == 0) return;
+  // The cache must never bring the node to the point at which it refuses writes.
+  if (context_.env.disk.FreeBytes() < 2 * context_.options.min_free_bytes) {
+    if (files->saved_bytes() == 0 && FootprintOfImage().mapped > 0) Drop("the disk is nearly full");
+    file_.Discard();
+  } else if (newest_.has_value()) {
+    const bool is_trusted = origin_ == Origin() && damaged_nodes_.empty();
+    if (is_trusted) file_.Follow(Source(), *newest_, StoreAndHistory());
+  } else if (!has_tried_file_ && !loading_ && IsEnabled() && file_.readable()) {
+    const auto bytes = static_cast<int64_t>(files->saved_bytes());
+    BeginLoad(Goal::kSaved, Duration::Microseconds(bytes / kSavedBytesPerMicrosecond));
+  }
 }
 
 // The shards keep their journals for about the life of a transaction.
 void ImageCache::Tick() {
   if (!GRAPHDB_MUTANT("rule-D2.empties-caches")) WatchDamage();
+  WatchFiles();
+  if ((newest_ || behind_) && !loading_ && Now() - used_at_ > kUnusedMax) {
+    Log(env::LogLevel::kInfo, "the read cache is emptied: no statement has used it recently");
+    Free(&newest_);
+    Free(&behind_);
+  }
   if (!newest_.has_value() || refreshing_ || Now() - moved_at_ < transactions_.limits().life / 4) {
     return;
   }
   const uint64_t elements = newest_->image->elements() + kSmallGraphElements();
-  if (Now() - used_at_ > kUnusedMax || unused_changes_ * kReadsPerChange > elements) {
-    return Drop("no statement has used it recently");
-  }
+  if (unused_changes_ * kReadsPerChange > elements) return behind_.swap(newest_);
   refreshing_ = true;
   Spawn(Refresh(), [this](bool) { refreshing_ = false; });
 }
@@ -247,22 +374,39 @@ Task<bool> ImageCache::Refresh() {
   co_return moved.ok();
 }
 
-void ImageCache::Drop(absl::string_view why) {
-  GRAPHDB_COVER("image.dropped");
-  context_.env.log.Log(env::LogLevel::kInfo, "read_cache",
-                       absl::StrCat("the read cache is emptied: ", why));
-  image::ImageRef image = std::exchange(newest_, std::nullopt)->image;
+void ImageCache::Free(std::optional<DatedImage>* dated) {
+  image::ImageRef image = std::exchange(*dated, std::nullopt).value_or(DatedImage()).image;
+  if (image == nullptr) return;
   // A large image is not loaded again before this one is freed.
-  if (2 * image->bytes() > context_.options.read_cache_bytes) dropped_ = image;
+  if (2 * image->footprint().memory() > context_.options.read_cache_bytes) dropped_ = image;
   (void)env::OnWorker(
       context_.env.workers, env::Workers::Lane::kBackground, "image.free",
       [freed = std::move(image)]() mutable { return std::exchange(freed, nullptr) != nullptr; });
 }
 
+void ImageCache::Drop(absl::string_view why) {
+  file_.Discard();
+  if (!newest_ && !behind_) return;
+  GRAPHDB_COVER("image.dropped");
+  Log(env::LogLevel::kInfo, absl::StrCat("the read cache is emptied: ", why));
+  Free(&newest_);
+  Free(&behind_);
+}
+
+void ImageCache::Log(env::LogLevel level, const std::string& text) const {
+  context_.env.log.Log(level, "read_cache", text);
+}
+
+image::Footprint ImageCache::FootprintOfImage() const {
+  const std::optional<DatedImage>& kept = newest_.has_value() ? newest_ : behind_;
+  return kept.has_value() ? kept->image->footprint() : image::Footprint();
+}
+
 void ImageCache::AddStats(WorkStats* stats) const {
-  stats->read_cache_bytes = newest_.has_value() ? newest_->image->bytes() : 0;
-  stats->read_cache_loads_total = loads_;
-  stats->read_cache_statements_total = opened_;
+  const env::CacheFiles* const files = context_.env.cache_files;
+  stats->read_cache = totals_;
+  stats->read_cache.bytes = FootprintOfImage().memory();
+  if (files != nullptr) stats->read_cache.disk_bytes = files->mapped_bytes() + files->saved_bytes();
 }
 
 }  // namespace graphdb::cluster::statement

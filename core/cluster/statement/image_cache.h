@@ -21,6 +21,7 @@
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/statement/catalog.h"
+#include "core/cluster/statement/image_file.h"
 #include "core/cluster/statement/image_reader.h"
 #include "core/txn/client/transaction_manager.h"
 
@@ -34,15 +35,27 @@ class ImageCache {
     Instant deadline;
   };
 
+  struct Need {
+    uint64_t reads = 0;  // of elements
+    bool relationships = false;
+  };
+  // What a statement has met, for PROFILE and the metrics.
+  struct Experience {
+    std::optional<Duration> waited;  // for a load
+    std::string lack;                // why it has no image although one would have paid; or empty
+  };
+
   // The arguments outlive it.
   ImageCache(const control::Context& context, txn::TransactionManager& transactions,
              CatalogCache& catalog)
-      : context_(context), transactions_(transactions), catalog_(catalog) {}
+      : context_(context), transactions_(transactions), catalog_(catalog), file_(context) {}
 
-  // For a statement that reads `reads` elements. Null if it had better read the shards.
-  Task<image::ImageRef> Open(Timestamp ts, uint64_t reads, TimeLimit limit);
+  // Null if the statement had better read the shards.
+  Task<image::ImageRef> Open(Timestamp ts, Need need, TimeLimit limit, Experience* experience);
+  void Count(const Experience& experience);
   Instant Now() const { return context_.env.clock.Monotonic(); }
-  uint64_t loads() const { return loads_; }
+  // It changes when an image has been loaded, completed or brought back into use.
+  uint64_t generation() const { return generation_; }
   // The newest image, whatever its timestamp; null if there is none.
   image::ImageRef newest() const { return newest_.has_value() ? newest_->image : nullptr; }
 
@@ -64,41 +77,65 @@ class ImageCache {
     uint32_t calls_left = 0;
   };
 
-  ImageSource Source() const;
+  // kSaved only reads the file and the journals.
+  enum class Goal : uint8_t { kSaved, kNodes, kAll };
+  struct Loading {
+    Instant expected_end;
+    std::vector<Completion<bool>> waiting;
+  };
+
+  ImageSource Source() const { return {context_, transactions_.client()}; }
   bool IsEnabled() const;
+  bool Serves(Need need) const;
+  uint64_t ElementsFor(Need need) const;
   // An image may be used only while this is what it was when the load began.
   std::string Origin() const;
+  std::string StoreAndHistory() const;
   void WatchDamage();
+  void WatchFiles();
   // Starts a load if statements have read enough for one. Returns whether this one should wait.
-  bool LoadFor(uint64_t reads, Instant until);
-  Task<bool> Load();
-  // Also keeps the result if it is newer, and drops an image that can no longer be moved.
+  bool LoadFor(Need need, Instant until);
+  void BeginLoad(Goal goal, Duration expected);
+  Task<absl::Status> Load(Goal goal);
+  txn::AsyncOr<DatedImage> ImageAt(Timestamp ts, Goal goal);
+  void NoteFailedLoad(const absl::Status& status, Goal goal, Duration took);
+  // Also keeps the result if it is newer, and sets an image aside that can no longer be moved.
   txn::AsyncOr<DatedImage> MoveTo(Timestamp ts);
   Task<bool> Refresh();
+  void Free(std::optional<DatedImage>* dated);
+  // Also discards the file.
   void Drop(absl::string_view why);
+  image::Footprint FootprintOfImage() const;
+  void Log(env::LogLevel level, const std::string& text) const;
 
   const control::Context& context_;
   txn::TransactionManager& transactions_;
   CatalogCache& catalog_;
   ImageListener listener_;  // may be null
+  ImageFile file_;
 
+  // At most one of these two is set. An image that is behind needs CatchUp before it is used.
   std::optional<DatedImage> newest_;
-  std::string origin_;                              // of newest_
-  uint64_t loads_ = 0;                              // so it names the load that newest_ comes from
+  std::optional<DatedImage> behind_;
+  std::string origin_;  // of either
+  uint64_t generation_ = 0;
   std::weak_ptr<const image::GraphImage> dropped_;  // statements may still use it
   Instant moved_at_;
   Instant used_at_;
   uint64_t unused_changes_ = 0;  // since used_at_
   uint64_t last_changes_ = 0;    // of the last move
   bool refreshing_ = false;
+  Instant paused_until_;  // after a failed move
 
-  std::optional<Instant> loading_since_;
-  std::vector<Completion<bool>> waiting_;
-  Instant paused_until_;    // after a failure
-  uint64_t too_large_ = 0;  // the elements of a graph that did not fit; 0: none
+  std::optional<Loading> loading_;
+  bool has_tried_file_ = false;
+  Instant next_load_;       // after a failed one
+  std::string obstacle_;    // why the last load failed or did not begin
+  uint64_t too_large_ = 0;  // the elements of a load that did not fit; 0: none
   uint64_t missed_ = 0;     // elements that statements have read from the shards since an image
   LookupMap<std::string, Expectation> expected_;  // by the text of a statement
-  uint64_t opened_ = 0;
+  std::optional<Instant> next_trim_;              // unset while the files have no blocks
+  ReadCacheStats totals_;
 
   std::vector<uint32_t> damaged_nodes_;
   uint64_t damage_changes_ = 0;

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "absl/status/statusor.h"
 #include "core/cluster/statement/image_cache.h"
@@ -39,6 +40,9 @@ class ImageChoice {
   // Tells the cache what was read from the shards.
   void End();
 
+  // For PROFILE: whether it waited for the cache or had to do without it. Empty if neither.
+  std::string Remark() const;
+
   // Both are null without an image.
   const image::ImageRef& image() const { return image_; }
   const std::shared_ptr<const cypher::Plan>& plan() const { return plan_; }
@@ -52,8 +56,9 @@ class ImageChoice {
   const Timestamp ts_;
   const ImageCache::TimeLimit limit_;
   uint64_t reads_ = 0;
-  uint64_t loads_at_last_try_ = 0;
+  uint64_t generation_at_last_try_ = 0;
   uint64_t reads_at_last_try_ = 0;
+  ImageCache::Experience experience_;
   image::ImageRef image_;
   std::shared_ptr<const cypher::Plan> plan_;
 };

@@ -1,15 +1,14 @@
 #include "core/cluster/statement/image_reader.h"
 
 #include <algorithm>
-#include <deque>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/base/threshold.h"
+#include "core/env/workers.h"
 #include "core/storage/image/image_editor.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
@@ -17,64 +16,20 @@
 namespace graphdb::cluster::statement {
 namespace {
 
-using Pages = std::vector<v1::ImagePage>;
 using Editor = std::shared_ptr<image::ImageEditor>;
 
-// A load reads this many shards at a time, which bounds its pages in memory.
-constexpr Threshold kShardsLoadedAtOnce{"image-load-shards", 8};
-// A new image leaves this fraction of the budget for growth, and changes may take as much.
+// Without files, a new image leaves this fraction of the budget for growth. Changes may take as
+// much.
 constexpr size_t kSpareDivisor = 8;
 
-// The pages of one part from all shards, round by round.
-class PageReader {
- public:
-  PageReader(txn::ShardClient& shards, v1::ReadRequest request, size_t shards_at_once,
-             std::map<ShardId, std::string>* lineages)
-      : shards_(shards),
-        request_(std::move(request)),
-        at_once_(shards_at_once),
-        lineages_(lineages) {
-    for (const shard::ShardEntry& entry : shards.map().shards()) open_.push_back({entry.shard, ""});
-  }
-
-  bool done() const { return open_.empty(); }
-
-  txn::AsyncOr<Pages> Next() {
-    std::vector<std::pair<ShardId, v1::ShardRequest>> requests(std::min(open_.size(), at_once_));
-    for (size_t i = 0; i < requests.size(); ++i) {
-      requests[i].first = open_[i].first;
-      *requests[i].second.mutable_read() = request_;
-      requests[i].second.mutable_read()->mutable_image()->set_from(open_[i].second);
-    }
-    std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-        co_await txn::SendAll(shards_, std::move(requests));
-    Pages pages;
-    for (absl::StatusOr<v1::ShardResponse>& answer : answers) {
-      GRAPHDB_CO_RETURN_IF_ERROR(txn::ReadStatus(answer));
-      const ShardId shard = open_.front().first;
-      open_.pop_front();
-      v1::ImagePage& page = pages.emplace_back(std::move(*answer->mutable_read()->mutable_image()));
-      if (page.lineage().empty() ||
-          lineages_->try_emplace(shard, page.lineage()).first->second != page.lineage()) {
-        co_return absl::FailedPreconditionError("a shard cannot tell what has changed");
-      }
-      if (!page.resume().empty()) open_.emplace_back(shard, page.resume());
-    }
-    co_return pages;
-  }
-
- private:
-  txn::ShardClient& shards_;
-  const v1::ReadRequest request_;
-  const size_t at_once_;
-  std::map<ShardId, std::string>* const lineages_;
-  std::deque<std::pair<ShardId, std::string>> open_;  // with the position of the next page
-};
+size_t ElementBytes(const v1::ImagePage& page) {
+  return page.nodes().size() + page.relationships().size();
+}
 
 absl::Status PutAll(image::ImageEditor& editor, const Pages& pages) {
   for (const v1::ImagePage& page : pages) GRAPHDB_RETURN_IF_ERROR(editor.PutNodes(page.nodes()));
-  for (const v1::ImagePage& page : pages) {
-    GRAPHDB_RETURN_IF_ERROR(editor.PutRelationships(page.relationships()));
+  for (auto page = pages.rbegin(); page != pages.rend(); ++page) {
+    GRAPHDB_RETURN_IF_ERROR(editor.PutRelationships(page->relationships()));
   }
   return absl::OkStatus();
 }
@@ -108,16 +63,17 @@ txn::AsyncOr<image::ImageRef> Finish(env::Workers* workers, env::Workers::Lane l
   }
 }
 
-// One round of pages is decoded while the next is read.
-Task<absl::Status> LoadPart(ImageSource source, v1::ImageRead::Part part,
-                            image::ImageEditor* editor, DatedImage* dated) {
+// One round of pages is decoded while the next is read. `since` is as in ImageRead.
+Task<absl::Status> ScanPart(ImageSource source, v1::ImageRead::Part part, Timestamp since,
+                            image::ImageEditor* editor, ImageDate* date) {
   v1::ReadRequest request;
-  request.set_read_ts(dated->ts.value());
+  request.set_read_ts(date->ts.value());
   request.mutable_image()->set_part(part);
-  PageReader reader(source.shards, std::move(request), kShardsLoadedAtOnce(), &dated->lineages);
+  request.mutable_image()->set_since(since.value());
+  ImagePages reader(source, std::move(request), &date->lineages);
   for (Pages pages; !reader.done() || !pages.empty();) {
     Completion<absl::Status> decoded =
-        env::OnWorker(source.workers, env::Workers::Lane::kBackground, "image.decode",
+        env::OnWorker(source.context.env.workers, env::Workers::Lane::kBackground, "image.decode",
                       [editor, &pages] { return PutAll(*editor, std::exchange(pages, {})); });
     absl::StatusOr<Pages> next = co_await reader.Next();
     const absl::Status status = co_await decoded;
@@ -127,54 +83,135 @@ Task<absl::Status> LoadPart(ImageSource source, v1::ImageRead::Part part,
   co_return absl::OkStatus();
 }
 
-}  // namespace
-
-txn::AsyncOr<DatedImage> LoadImage(ImageSource source, Timestamp ts) {
+// Adds the elements of `parts` to the image, as of dated.ts.
+txn::AsyncOr<DatedImage> ScanParts(ImageSource source, DatedImage dated,
+                                   std::vector<v1::ImageRead::Part> parts, Timestamp since) {
+  image::ImageSpace space = SpaceForImages(source.context);
+  const bool loads = since == Timestamp();
+  if (loads && space.files == nullptr) space.memory_bytes -= space.memory_bytes / kSpareDivisor;
   Editor editor =
-      std::make_shared<image::ImageEditor>(std::make_shared<image::GraphImage>(source.block_bits),
-                                           source.bytes_max - source.bytes_max / kSpareDivisor);
-  DatedImage dated;
-  dated.ts = ts;
-  absl::Status status = co_await LoadPart(source, v1::ImageRead::NODES, editor.get(), &dated);
-  if (status.ok()) {
-    status = co_await LoadPart(source, v1::ImageRead::RELATIONSHIPS, editor.get(), &dated);
+      std::make_shared<image::ImageEditor>(std::move(dated.image), space, /*may_repeat=*/false);
+  absl::Status status;
+  for (const v1::ImageRead::Part part : parts) {
+    if (loads && part == v1::ImageRead::RELATIONSHIPS) editor->BeginRelationships();
+    if (status.ok()) status = co_await ScanPart(source, part, since, editor.get(), &dated);
   }
-  txn::AsyncOr<image::ImageRef> finish =
-      Finish(source.workers, env::Workers::Lane::kBackground, std::move(editor), {}, status);
+  txn::AsyncOr<image::ImageRef> finish = Finish(
+      source.context.env.workers, env::Workers::Lane::kBackground, std::move(editor), {}, status);
   GRAPHDB_CO_ASSIGN_OR_RETURN(dated.image, co_await finish);
   co_return dated;
 }
 
-txn::AsyncOr<DatedImage> MoveImage(ImageSource source, DatedImage base, Timestamp ts) {
-  base.changed_bytes = 0;
-  if (ts == base.ts) co_return base;
+txn::AsyncOr<DatedImage> ScanChanges(ImageSource source, DatedImage base, Timestamp ts) {
+  GRAPHDB_COVER("image.changes_scanned");
+  std::vector<v1::ImageRead::Part> parts = {v1::ImageRead::NODES};
+  if (base.image->has_relationships) parts.push_back(v1::ImageRead::RELATIONSHIPS);
+  const Timestamp since = std::exchange(base.ts, ts);
+  return ScanParts(source, std::move(base), std::move(parts), since);
+}
+
+struct ElementCounts {
+  uint64_t nodes = 0;
+  uint64_t relationships = 0;
+};
+
+txn::AsyncOr<ElementCounts> CountOnShards(txn::ShardClient& shards, Timestamp ts) {
+  v1::ShardRequest request;
+  request.mutable_read()->set_read_ts(ts.value());
+  request.mutable_read()->add_counts();
+  request.mutable_read()->add_counts()->set_relationships(true);
+  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  for (const shard::ShardEntry& entry : shards.map().shards())
+    requests.emplace_back(entry.shard, request);
+  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
+      co_await txn::SendAll(shards, std::move(requests));
+  ElementCounts counts;
+  for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
+    GRAPHDB_CO_RETURN_IF_ERROR(txn::ReadStatus(answer));
+    if (answer->read().counts_size() != 2) co_return absl::OutOfRangeError("a shard has no counts");
+    counts.nodes += answer->read().counts(0);
+    counts.relationships += answer->read().counts(1);
+  }
+  co_return counts;
+}
+
+}  // namespace
+
+image::ImageSpace SpaceForImages(const control::Context& context) {
+  return {context.options.read_cache_bytes, context.env.cache_files};
+}
+
+uint64_t ChangedBytesMax(const control::Context& context) {
+  return context.options.read_cache_bytes / kSpareDivisor;
+}
+
+txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts) {
+  auto empty = std::make_shared<image::GraphImage>(source.context.options.tuning.image_block_bits);
+  empty->has_relationships = false;
+  return ScanParts(source, {{ts, {}}, std::move(empty)}, {v1::ImageRead::NODES}, Timestamp());
+}
+
+txn::AsyncOr<DatedImage> LoadRelationships(ImageSource source, DatedImage base) {
+  return ScanParts(source, std::move(base), {v1::ImageRead::RELATIONSHIPS}, Timestamp());
+}
+
+txn::AsyncOr<Pages> ReadJournals(ImageSource source, ImageDate base, Timestamp ts) {
   v1::ReadRequest request;
   request.set_read_ts(std::max(ts, base.ts).value());
   request.mutable_image()->set_part(v1::ImageRead::CHANGES);
   request.mutable_image()->set_since(std::min(ts, base.ts).value());
   request.mutable_image()->set_backward(ts < base.ts);
   Pages changes;
-  for (PageReader reader(source.shards, request, SIZE_MAX, &base.lineages); !reader.done();) {
+  uint64_t bytes = 0;
+  for (ImagePages reader(source, request, &base.lineages); !reader.done();) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(Pages pages, co_await reader.Next());
-    for (v1::ImagePage& page : pages) {
-      const size_t bytes = page.nodes().size() + page.relationships().size();
-      base.changed_bytes += bytes;
-      if (bytes > 0) changes.push_back(std::move(page));
-    }
-    if (base.changed_bytes > source.bytes_max / kSpareDivisor) {
-      co_return absl::FailedPreconditionError("too much has changed");
-    }
+    for (v1::ImagePage& page : pages) bytes += ElementBytes(changes.emplace_back(std::move(page)));
+    if (bytes > ChangedBytesMax(source.context))
+      co_return absl::OutOfRangeError("too much has changed");
   }
-  base.ts = ts;
+  co_return changes;
+}
+
+txn::AsyncOr<image::ImageRef> ApplyChanges(const control::Context& context, image::ImageRef base,
+                                           Pages changes) {
+  return Finish(context.env.workers, env::Workers::Lane::kRead,
+                std::make_shared<image::ImageEditor>(std::move(base), SpaceForImages(context),
+                                                     /*may_repeat=*/true),
+                std::move(changes), absl::OkStatus());
+}
+
+txn::AsyncOr<DatedImage> MoveImage(ImageSource source, DatedImage base, Timestamp ts) {
+  base.changed_bytes = 0;
+  if (ts == base.ts) co_return base;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Pages changes, co_await ReadJournals(source, base, ts));
+  const bool backward = ts < std::exchange(base.ts, ts);
   if (changes.empty()) co_return base;
-  if (request.image().backward()) GRAPHDB_COVER("image.moved_backward");
+  for (const v1::ImagePage& page : changes) base.changed_bytes += ElementBytes(page);
+  if (backward) GRAPHDB_COVER("image.moved_backward");
   GRAPHDB_COVER("image.changed");
-  txn::AsyncOr<image::ImageRef> finish =
-      Finish(source.workers, env::Workers::Lane::kRead,
-             std::make_shared<image::ImageEditor>(std::move(base.image), source.bytes_max),
-             std::move(changes), absl::OkStatus());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(base.image, co_await finish);
+  auto apply = ApplyChanges(source.context, std::move(base.image), std::move(changes));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(base.image, co_await apply);
   co_return base;
+}
+
+// A scan finds every change except a deletion that has been collected. The image therefore has all
+// live elements, and equal counts prove that it has no others.
+txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp ts, bool may_scan) {
+  if (ts <= base.ts) co_return absl::FailedPreconditionError("it is newer than the database");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const ElementCounts counts,
+                              co_await CountOnShards(source.shards, ts));
+  absl::StatusOr<DatedImage> moved = co_await MoveImage(source, base, ts);
+  if (absl::IsOutOfRange(moved.status()) && may_scan &&
+      source.shards.ClusterVersion() >= shard::kLargeQueriesClusterVersion) {
+    moved = co_await ScanChanges(source, std::move(base), ts);
+  }
+  if (!moved.ok() || GRAPHDB_MUTANT("rule-R4.compares-counts")) co_return moved;
+  const image::GraphImage& image = *moved->image;
+  if (image.nodes.live() != counts.nodes ||
+      (image.has_relationships && image.relationships.live() != counts.relationships)) {
+    co_return absl::FailedPreconditionError("it has missed changes");
+  }
+  co_return moved;
 }
 
 }  // namespace graphdb::cluster::statement

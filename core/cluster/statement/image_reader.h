@@ -1,41 +1,49 @@
 // Reads images of the graph from the shards: a whole one, or one from another by the changes in
-// between (rules R1 and R2).
+// between (rules R1, R2 and R4).
 //
-// Errors: kFailedPrecondition if a shard cannot give the pages, or its data is no longer what the
-// earlier pages came from; those of image::ImageEditor; and those of a read.
+// Errors: those of ImagePages and of image::ImageEditor.
 //
 // Deterministic thread only. The pages are decoded on workers.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <map>
-#include <string>
 
 #include "core/base/ids.h"
-#include "core/env/workers.h"
+#include "core/cluster/statement/image_pages.h"
 #include "core/storage/image/graph_image.h"
-#include "core/txn/client/graph_transaction.h"
-#include "core/txn/client/shard_client.h"
+#include "core/storage/image/image_space.h"
 
 namespace graphdb::cluster::statement {
 
-struct DatedImage {
-  image::ImageRef image;
+// The state of the graph that an image shows.
+struct ImageDate {
   Timestamp ts;
-  std::map<ShardId, std::string> lineages;  // as in ImagePage
-  uint64_t changed_bytes = 0;               // of the pages of changes that it was made with
+  Lineages lineages;
 };
 
-struct ImageSource {
-  txn::ShardClient& shards;
-  env::Workers* workers;  // may be null
-  int block_bits;
-  size_t bytes_max;
+struct DatedImage : ImageDate {
+  image::ImageRef image;
+  uint64_t changed_bytes = 0;  // of the pages of changes that it was made with
 };
 
-txn::AsyncOr<DatedImage> LoadImage(ImageSource source, Timestamp ts);
-// `ts` may be before or after that of `base`.
+image::ImageSpace SpaceForImages(const control::Context& context);
+// Of the pages of changes that are held in memory together.
+uint64_t ChangedBytesMax(const control::Context& context);
+
+// The image has no relationships yet.
+txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts);
+txn::AsyncOr<DatedImage> LoadRelationships(ImageSource source, DatedImage base);
+
+// These read the journals. `ts` may be before or after that of `base`. kOutOfRange if the changes
+// are too many or too old for that.
+txn::AsyncOr<Pages> ReadJournals(ImageSource source, ImageDate base, Timestamp ts);
 txn::AsyncOr<DatedImage> MoveImage(ImageSource source, DatedImage base, Timestamp ts);
+// A later page overrides an earlier one.
+txn::AsyncOr<image::ImageRef> ApplyChanges(const control::Context& context, image::ImageRef base,
+                                           Pages changes);
+
+// Moves an image forward that may be far behind, and checks it against the counts of the shards.
+// Where the journals do not suffice and it `may_scan`, it finds the changes among all versions.
+txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp ts, bool may_scan);
 
 }  // namespace graphdb::cluster::statement

@@ -208,6 +208,7 @@ absl::Status QueryRun::GiveWay(cypher::ParallelTask* task) {
 cypher::ExecuteOptions QueryRun::Options() {
   cypher::ExecuteOptions options;
   options.random = &hooks_.random;
+  options.limits.memory_bytes_max = statement_.options().statement_memory_bytes;
   options.limits.batch_rows = hooks_.tuning.batch_rows;
   options.limits.yield_rows = hooks_.tuning.yield_rows;
   options.limits.task_rows = hooks_.tuning.task_rows;
@@ -324,8 +325,10 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
   } else if (batches_.has_value()) {
     after_reads = statement::CountAsProgress(statement_);
   }
-  const auto graph =
-      statement::Adapt(statement_, transaction, LargeRead(), nullptr, std::move(after_reads));
+  // Reading a block in the files may wait for the disk, which the event loop must not do.
+  const bool may_block = on_image && choice->image()->footprint().mapped > 0;
+  const auto graph = statement::Adapt(statement_, transaction, may_block ? 0 : LargeRead(), nullptr,
+                                      std::move(after_reads));
   const auto schema = statement::Adapt(statement_, hooks_.schema.get());
   const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
   cypher::ExecuteOptions options = Options();
@@ -341,12 +344,17 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
   statement::ReturnedNodes returned(results_);
   const bool lists_nodes = on_image && transaction.validates_reads() && !plan_->is_repeatable();
   cypher::RowSink& sink = lists_nodes ? static_cast<cypher::RowSink&>(returned) : results_;
-  const absl::StatusOr<cypher::QuerySummary> summary =
+  if (may_block) co_await statement_.ToWorker();
+  absl::StatusOr<cypher::QuerySummary> summary =
       co_await cypher::Execute(plan, parameters_, *graph, sink, std::move(options));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));
   notifications.AppendTo(&results_.tail());  // a read whose rows are discarded has them, too
   GRAPHDB_CO_RETURN_IF_ERROR(summary.status());
   cypher::ToProto(summary->counters, results_.tail().mutable_counters());
+  if (choice != nullptr && plan_->profile() && !choice->Remark().empty()) {
+    std::string& details = summary->profile.at(0).details;
+    absl::StrAppend(&details, details.empty() ? "(" : " (", choice->Remark(), ")");
+  }
   for (const cypher::OperatorProfile& step : summary->profile) {
     cypher::ToProto(step, results_.tail().add_profile());
   }

@@ -52,8 +52,7 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
       last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
-  const auto entry =
-      std::make_shared<Entry>(env_, budget_, options_.min_free_bytes, std::move(client));
+  const auto entry = std::make_shared<Entry>(env_, budget_, options_, std::move(client));
   entry->number = ++last_number_;
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();
@@ -148,6 +147,7 @@ void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
   Reservation& memory = statement.memory();
   if (!GRAPHDB_MUTANT("query.releases-memory")) memory.ReleaseAll();
   totals_.memory_bytes_peak = std::max(totals_.memory_bytes_peak, memory.node_peak());
+  if (statement.has_spilled()) ++totals_.spilled_total;
   if (memory.refused()) ++totals_.memory_refusals_total;
   if (statement.outcome().has_value()) ++totals_.stopped_total;
   statement.Answer(std::move(response));

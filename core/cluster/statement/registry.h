@@ -45,8 +45,8 @@ class Registry {
 
  private:
   struct Entry {
-    Entry(env::Env& env, MemoryBudget& budget, uint64_t min_free_bytes, Statement::Client client)
-        : statement(env, budget, min_free_bytes, std::move(client)) {}
+    Entry(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Statement::Client client)
+        : statement(env, budget, options, std::move(client)) {}
 
     Statement statement;
     uint64_t number = 0;

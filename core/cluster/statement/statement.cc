@@ -18,8 +18,8 @@ constexpr Duration kProgressReportPeriod = Duration::Seconds(1);
 
 }  // namespace
 
-Statement::Statement(env::Env& env, MemoryBudget& budget, uint64_t min_free_bytes, Client client)
-    : env_(env), min_free_bytes_(min_free_bytes), client_(std::move(client)), memory_(budget) {
+Statement::Statement(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Client client)
+    : env_(env), options_(options), client_(std::move(client)), memory_(budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
   batches_.set_incomplete(client_.retry);
@@ -46,14 +46,20 @@ absl::StatusOr<std::unique_ptr<env::Sorter>> Statement::NewSorter(size_t memory_
   if (absl::Status room = CheckSpill(0); !room.ok()) return room;
   std::unique_ptr<env::Sorter> sorter = env_.kv.NewSorter(memory_bytes);
   if (sorter == nullptr) return absl::UnimplementedError("this node has no temporary files");
+  has_spilled_ = true;
   return sorter;
 }
 
 // Temporary files must never bring the node to the point at which it refuses writes. A statement
 // also leaves as much of the remaining space to others as it takes.
 absl::Status Statement::CheckSpill(uint64_t bytes) {
+  if (bytes >= options_.statement_disk_bytes) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        "the temporary files of the statement exceed query.statement_disk (",
+        options_.statement_disk_bytes, " bytes); narrow the statement, or raise the limit"));
+  }
   const uint64_t free = env_.disk.FreeBytes();
-  const uint64_t kept = 2 * min_free_bytes_;
+  const uint64_t kept = 2 * options_.min_free_bytes;
   if (free <= kept) {
     return absl::UnavailableError(absl::StrCat(
         "the disk has no room for temporary files: ", free >> 20,

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/api/node_options.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
@@ -54,8 +55,7 @@ class Statement {
     const bool to_worker_;
   };
 
-  // `min_free_bytes` is storage.min_free.
-  Statement(env::Env& env, MemoryBudget& budget, uint64_t min_free_bytes, Client client);
+  Statement(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Client client);
 
   // Own thread.
   Hop ToWorker() { return {*this, true}; }
@@ -68,9 +68,12 @@ class Statement {
   Reservation& memory() { return memory_; }
   const std::string& user() const { return client_.user; }
 
+  const NodeOptions& options() const { return options_; }
+
   // These two are as in cypher::SpillSpace.
   absl::StatusOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes);
   absl::Status CheckSpill(uint64_t bytes);
+  bool has_spilled() const { return has_spilled_; }
 
   // Lets other events of the loop run.
   Task<bool> Pause(Duration duration);
@@ -130,10 +133,11 @@ class Statement {
   void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
 
   env::Env& env_;
-  const uint64_t min_free_bytes_;
+  const NodeOptions& options_;
   Client client_;
   Reservation memory_;
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();
+  bool has_spilled_ = false;
   bool changes_schema_ = false;
   bool partial_effect_ = false;
   v1::BatchProgress batches_;

@@ -103,6 +103,7 @@ class Plan {
   // An estimate of the nodes that its largest search without an index reads. 0: it has none.
   uint64_t scanned_nodes() const { return scanned_nodes_; }
   bool may_end_early() const { return may_end_early_; }  // a LIMIT may stop each such search
+  bool matches_relationships() const { return matches_relationships_; }
   // Whether this plan for an image needs more than `image` holds.
   bool Exceeds(const image::GraphImage& image) const;
   // It calls a built-in procedure, which plans statements of its own (ExecuteOptions::catalog).
@@ -135,6 +136,7 @@ class Plan {
   bool may_use_image_ = false;
   bool covers_other_plans_ = false;
   bool may_end_early_ = false;
+  bool matches_relationships_ = false;
   bool reads_relationship_properties_ = false;
   uint64_t scanned_nodes_ = 0;
 };

@@ -36,6 +36,7 @@ struct Analysis {
   bool changes_schema = false;
   bool needs_admin = false;
   bool uses_graph = false;
+  bool matches_relationships = false;
   bool is_repeatable = true;
   bool makes_elements = false;
   bool calls_builtin = false;

@@ -119,7 +119,7 @@ class OrderSearch {
       add(costs_.Start(order, node, beside));
     }
     for (size_t i = 0; i < std::min(pattern_.hops.size(), kStartsComparedMax()); ++i) {
-      if (!order.walked[i] && !pattern_.hops[i].element.tests.empty())
+      if (!order.walked[i] && !pattern_.hops[i].element.labels.empty())
         add(costs_.Seek(order, i, beside));
     }
     return steps;

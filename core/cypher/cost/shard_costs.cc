@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 
+#include "core/base/threshold.h"
 #include "core/cypher/cost/cost_model.h"
 
 namespace graphdb::cypher {
@@ -13,6 +14,10 @@ namespace {
 
 constexpr double kSkew = 4;  // paths pass through nodes of more than average degree
 constexpr double kHubCost = 100;
+constexpr double kRareRelationshipsMax = 2'000;  // what the short list of one shard holds
+// A scan of a type reads all relationships the first time, so it must save reading many nodes.
+constexpr Threshold kNodesWorthTypeScan{"type-scan-nodes", 256};
+constexpr double kRelationshipsPerSavedNode = 1'000;
 
 // What does not depend on the order.
 struct Estimates {
@@ -86,6 +91,7 @@ class ShardCosts final : public CostModel {
     const PatternHop& own = pattern_.hops[hop];
     const auto are_bound = [&order](const std::set<int>& slots) { return order.AreBound(slots); };
     std::optional<Access> access = BestRelationshipAccess(own.element, are_bound, statistics_);
+    if (!access.has_value() && !beside) access = ScanOfType(order, own);
     if (!access.has_value() || (beside && access->found > kEqualRows)) return std::nullopt;
     Step step = order.Unchanged(Step::Kind::kSeek, hop);
     step.flow = step.made = step.rows = order.rows * access->found;
@@ -129,6 +135,24 @@ class ShardCosts final : public CostModel {
     const auto are_bound = [&order](const std::set<int>& slots) { return order.AreBound(slots); };
     return BestAccess(pattern_.nodes[node], estimates_.nodes[node].label, order.rows, are_bound,
                       statistics_, optimize_);
+  }
+
+  std::optional<Access> ScanOfType(const PartialOrder& order, const PatternHop& hop) const {
+    Access access;
+    access.label = hop.element.labels[0];
+    access.found = statistics_.Relationships(hop.element.labels);
+    if (!statistics_.searches_types() || access.label.empty() ||
+        access.found > kRareRelationshipsMax) {
+      return std::nullopt;
+    }
+    const double worth = std::max(static_cast<double>(kNodesWorthTypeScan()),
+                                  statistics_.Relationships({}) / kRelationshipsPerSavedNode);
+    for (size_t node = 0; node < pattern_.nodes.size(); ++node) {
+      if (order.reached[node] || !IsSmall(pattern_)) return std::nullopt;
+      const Access start = AccessOf(order, node);
+      if (std::max(start.scanned, start.found) < worth) return std::nullopt;
+    }
+    return access;
   }
 
   // An equality may match far more nodes than estimated. Without a key, a cartesian product is

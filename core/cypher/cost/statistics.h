@@ -21,6 +21,7 @@ class Statistics {
 
   bool of_image() const { return catalog_ != nullptr && catalog_->of_image != nullptr; }
   bool known() const { return of_image() || (catalog_ != nullptr && catalog_->nodes > 0); }
+  bool searches_types() const { return known() && catalog_->searches_types; }
   double Nodes(const std::string& label) const;  // at least 1
   double Relationships(const Types& types) const;
   absl::Span<const graph::IndexDefinition> indexes() const;

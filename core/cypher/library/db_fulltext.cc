@@ -18,6 +18,7 @@ namespace {
 
 constexpr size_t kMemoryPerPostingByte = 4;  // with the lists that ranking builds
 constexpr size_t kPostingBytesPerRow = 64;   // of work
+constexpr uint64_t kBestOnShardsMax = 1'000;
 
 // An error of the query's text must not look like one of the transaction.
 absl::Status SearchError(const ProcedureCall& call, const absl::Status& status) {
@@ -27,14 +28,16 @@ absl::Status SearchError(const ProcedureCall& call, const absl::Status& status) 
   return RuntimeError("ProcedureError", "ProcedureCallFailed", std::move(message));
 }
 
-txn::AsyncOr<std::vector<text::Postings>> ReadPostings(ProcedureCall& call,
-                                                       txn::TermSearch search) {
+// The best match comes first.
+txn::AsyncOr<std::vector<text::Hit>> FindMatches(ProcedureCall& call, const text::Query& query,
+                                                 txn::TermSearch search) {
   std::vector<text::Postings> parts;
   size_t bytes = 0;
   std::optional<std::string> cursor;
   for (bool open = !search.patterns.empty(); open; open = cursor.has_value()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::PostingsPage page,
                                 co_await call.transaction().FindPostings(search, cursor));
+    if (page.best.has_value()) co_return *std::move(page.best);
     for (text::Postings& part : page.parts) {
       bytes += part.packed.size();
       GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(part.packed.size() * kMemoryPerPostingByte));
@@ -45,7 +48,15 @@ txn::AsyncOr<std::vector<text::Postings>> ReadPostings(ProcedureCall& call,
   // Much work leaves the event loop here, before it is done.
   GRAPHDB_CO_RETURN_IF_ERROR(
       co_await call.Work(bytes * search.patterns.size() / kPostingBytesPerRow));
-  co_return parts;
+  absl::Status stopped;
+  const text::CountSteps count = [&](uint64_t steps) {
+    return stopped = CountWork(call.eval(), steps);
+  };
+  absl::StatusOr<std::vector<text::Hit>> hits =
+      text::Rank(query, parts, text::kRankingStepsMax, count);
+  GRAPHDB_CO_RETURN_IF_ERROR(stopped);
+  if (!hits.ok()) co_return SearchError(call, hits.status());
+  co_return hits;
 }
 
 template <bool kOfRelationships>
@@ -69,19 +80,16 @@ Task<absl::Status> QueryText(ProcedureCall& call) {
   const absl::StatusOr<text::Query> query = text::ParseQuery(call[1].string(), of_query);
   if (!query.ok()) co_return SearchError(call, query.status());
   txn::TermSearch search{std::move(index), query->patterns};
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto parts, co_await ReadPostings(call, std::move(search)));
-  absl::Status stopped;
-  const text::CountSteps count = [&](uint64_t steps) {
-    return stopped = CountWork(call.eval(), steps);
-  };
-  const absl::StatusOr<std::vector<text::Hit>> hits =
-      text::Rank(*query, parts, text::kRankingStepsMax, count);
-  GRAPHDB_CO_RETURN_IF_ERROR(stopped);
-  if (!hits.ok()) co_return SearchError(call, hits.status());
-  const size_t first = std::min(hits->size(), static_cast<size_t>(skip));
-  co_return co_await YieldHits(
-      call, kOfRelationships,
-      absl::MakeConstSpan(*hits).subspan(first, static_cast<size_t>(limit)));
+  const uint64_t rows = std::min(static_cast<uint64_t>(limit), call.rows_wanted());
+  if (const uint64_t best = static_cast<uint64_t>(skip) + rows; best <= kBestOnShardsMax) {
+    search.ranking = {call[1].string(), of_query.analyzer, of_query.analyzer_version,
+                      static_cast<uint32_t>(best)};
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto hits,
+                              co_await FindMatches(call, *query, std::move(search)));
+  const size_t first = std::min(hits.size(), static_cast<size_t>(skip));
+  co_return co_await YieldHits(call, kOfRelationships,
+                               absl::MakeConstSpan(hits).subspan(first, rows));
 }
 
 Task<absl::Status> ListAnalyzers(ProcedureCall& call) {

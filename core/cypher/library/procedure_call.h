@@ -65,6 +65,8 @@ class ProcedureCall {
   virtual Datum NodeById(ElementId id) = 0;
   virtual Datum Adopt(graph::Relationship relationship) = 0;
 
+  // The statement takes no more rows of this call.
+  virtual uint64_t rows_wanted() const = 0;
   // One value for each column of the signature.
   virtual absl::Status Yield(DatumList row) = 0;
   // For a procedure that only reads: the call goes on with `rest` after its body has returned.

@@ -24,6 +24,9 @@ class BuiltinCall final : public ProcedureCall {
   bool has_more() const { return stream_ != nullptr; }
   txn::AsyncOr<std::vector<DatumList>> More();
 
+  void TakeAtMost(uint64_t rows) { rows_wanted_ = rows; }
+
+  uint64_t rows_wanted() const override { return rows_wanted_; }
   absl::string_view name() const override { return procedure_.signature.name; }
   const Datum& operator[](size_t i) const override { return arguments_.at(i); }
   EvalContext& eval() override { return context_.eval(); }
@@ -60,6 +63,7 @@ class BuiltinCall final : public ProcedureCall {
   const BuiltinProcedure& procedure_;
   PlanCache plans_;
   MemoryCharge charge_;
+  uint64_t rows_wanted_ = UINT64_MAX;
   DatumList arguments_;
   std::vector<DatumList> results_;
   MemoryCharge results_charge_{context_};

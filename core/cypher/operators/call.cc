@@ -40,6 +40,10 @@ class Caller {
     co_return co_await context_.Work(1);
   }
 
+  void TakeAtMost(uint64_t rows) {
+    if (builtin_.has_value()) builtin_->TakeAtMost(rows);
+  }
+
   bool has_more() const { return builtin_.has_value() && builtin_->has_more(); }
   // Requires has_more(), and that the results have been taken.
   Task<absl::Status> Resume() {
@@ -147,6 +151,8 @@ class ReadingCall : public Operator {
     }
     co_return true;
   }
+
+  void TakeAtMost(uint64_t rows) override { caller_.TakeAtMost(rows); }
 
  private:
   const CallNode& plan_;

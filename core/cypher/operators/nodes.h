@@ -68,7 +68,7 @@ struct SearchSpec {
   bool ordered = false;     // by the properties; the input is a single row
   bool descending = false;
   double scanned = 0;         // the estimated nodes that it reads, unless it is indexed
-  bool then_missing = false;  // the nodes without the property follow, as null does in ORDER BY
+  bool with_missing = false;  // also the nodes without the property, where ORDER BY puts null
 };
 struct SearchNode : PlanNode, SearchSpec {
   GRAPHDB_PLAN_NODE_METHODS;

@@ -227,6 +227,13 @@ class SearchOperator : public Operator {
     search_.ordered = plan_.ordered;
     search_.descending = plan_.descending;
     complete_ = !plan_.properties.empty() && search_.ranges.empty();
+    if (plan_.with_missing) {
+      txn::ElementSearch& missing = following_.emplace();
+      missing.label = plan_.label;
+      missing.lacking = plan_.properties[0];
+      missing.enough = search_.enough;
+      if (plan_.descending) std::swap(search_, missing);
+    }
     parts_ = 0;
     co_return co_await context_.Work(terms_charge_.bytes() / kRangeBytes);
   }
@@ -253,11 +260,10 @@ class SearchOperator : public Operator {
     complete_ = !cursor_.has_value();
     if (plan_.ordered) settled_at_ = SettledNodes();
     if (search_.enough <= SIZE_MAX / kPageGrowth) search_.enough *= kPageGrowth;
-    if (complete_ && plan_.then_missing && !missing_only_) {
-      search_ = txn::ElementSearch();
-      search_.label = plan_.label;
+    if (complete_ && following_.has_value()) {
+      search_ = *std::move(following_);
+      following_.reset();
       complete_ = false;
-      missing_only_ = true;
     }
     co_return co_await context_.Work(1 + page.nodes.size() + page.relationships.size());
   }
@@ -265,7 +271,7 @@ class SearchOperator : public Operator {
   // How many nodes of found_ sort before all those of later pages. Long values with one prefix are
   // stored in no particular order, so those at the end of a page do not.
   size_t SettledNodes() const {
-    if (missing_only_) return found_.size();
+    if (!search_.lacking.empty()) return found_.size();
     if (!search_.ordered || found_.empty()) return 0;
     const auto key_of = [this](const Found& found) {
       return graph::IndexKeyOf(StoredProperties(found.element), plan_.properties)
@@ -287,7 +293,7 @@ class SearchOperator : public Operator {
   absl::Status Keep(std::vector<Element>& elements) {
     size_t bytes = 0;
     for (Element& element : elements) {
-      if (missing_only_ && element.properties.count(plan_.properties[0]) > 0) continue;
+      if (!search_.lacking.empty() && element.properties.contains(search_.lacking)) continue;
       Found found;
       if (keyed()) {
         std::optional<graph::IndexKey> key =
@@ -313,11 +319,11 @@ class SearchOperator : public Operator {
   size_t batches_ = 0;
   std::vector<absl::StatusOr<SearchTerms>> terms_;  // of each row, or one for all
   txn::ElementSearch search_;
+  std::optional<txn::ElementSearch> following_;  // the second half of a plan `with_missing`
   std::optional<std::string> cursor_;
   bool complete_ = true;
-  bool missing_only_ = false;  // it has gone on to the nodes that lack the property
-  size_t settled_at_ = 0;      // a batch ends here in found_; 0: nowhere
-  size_t parts_ = 0;           // of the current search
+  size_t settled_at_ = 0;  // a batch ends here in found_; 0: nowhere
+  size_t parts_ = 0;       // of the current search
   std::vector<Found> found_;
   size_t next_row_ = 0;
   size_t next_range_ = 0;
@@ -427,6 +433,7 @@ std::unique_ptr<Operator> SearchNode::Open(ExecutionContext& context) const {
 
 std::string SearchNode::Describe() const {
   std::string text = label.empty() ? "AllNodesScan" : "LabelScan";
+  if (relationships) text = "RelationshipTypeScan";
   const bool seeks = !equal.empty() || prefix != nullptr || lower.value != nullptr ||
                      upper.value != nullptr || substring != nullptr || region.from != nullptr;
   if (indexed)

@@ -119,9 +119,8 @@ bool UseIndexOrder(const Chain& chain, const Statistics& statistics) {
   const std::vector<std::string> keys = SortedBy(chain);
   if (keys.empty()) return false;
   if (!search.indexed) {
-    // In descending order the nodes without the property come first, and only a scan finds them.
-    if (sort.descending[0] || !ScanIndex(search, keys, statistics)) return false;
-    search.then_missing = true;
+    if (!ScanIndex(search, keys, statistics)) return false;
+    search.with_missing = true;
   }
   if (!GivesOrder(search, keys)) return false;
   search.ordered = true;
@@ -196,21 +195,48 @@ bool UseIndexEnds(const Chain& chain, const Statistics& statistics) {
   return true;
 }
 
+bool OnlyCounts(const AggregateNode* aggregate, int slot) {
+  const auto counts = [slot](const Expr* call) {
+    return call->kind == ExprKind::kCountStar ||
+           (call->function->name == "count" && IsVariable(*call->args[0]) &&
+            call->args[0]->slot == slot);
+  };
+  return aggregate != nullptr && aggregate->keys.empty() &&
+         std::ranges::all_of(aggregate->calls, counts);
+}
+
+void UseCounts(PlanPtr& link, std::vector<txn::CountSpec> specs) {
+  auto count = std::make_unique<CountNode>();
+  count->specs = std::move(specs);
+  for (const Expr* call : At<AggregateNode>(&link)->calls) count->slots.push_back(call->slot);
+  count->width = link->width;
+  count->estimate = link->estimate;
+  count->fallback = std::move(link);
+  link = std::move(count);
+}
+
+// For an aggregation that counts a scan of one type.
+bool UseCountOfType(std::vector<PlanPtr*> links) {
+  if (TakeLink<SingleRowNode>(links) == nullptr) return false;
+  const auto* const search = At<RelationshipSearchNode>(TakeLink<RelationshipSearchNode>(links));
+  const auto* const ends = At<EndpointsNode>(TakeLink<EndpointsNode>(links));
+  PlanPtr* const aggregate = TakeLink<AggregateNode>(links);
+  if (search == nullptr || ends == nullptr || aggregate == nullptr || !search->properties.empty() ||
+      ends->direction == PatternDirection::kBoth || ends->left_slot == ends->right_slot ||
+      !OnlyCounts(At<AggregateNode>(aggregate), search->slot)) {
+    return false;
+  }
+  UseCounts(*aggregate, {{true, search->label}});
+  return true;
+}
+
 // What the aggregation counts, if it counts all nodes of a label or relationships of some types.
 std::vector<txn::CountSpec> CountedBy(const Chain& chain) {
-  const AggregateNode* aggregate = At<AggregateNode>(chain.aggregate);
-  if (aggregate == nullptr || !aggregate->keys.empty() || chain.filter != nullptr ||
-      chain.hop_filter != nullptr || !chain.search->properties.empty()) {
-    return {};
-  }
   const ExpandNode* expand = chain.expand;
   const int counted = expand != nullptr ? expand->relationship_slot : chain.search->slot;
-  for (const Expr* call : aggregate->calls) {
-    if (call->kind == ExprKind::kCountStar) continue;
-    const Expr& argument = *call->args[0];
-    if (call->function->name != "count" || !IsVariable(argument) || argument.slot != counted) {
-      return {};
-    }
+  if (!OnlyCounts(At<AggregateNode>(chain.aggregate), counted) || chain.filter != nullptr ||
+      chain.hop_filter != nullptr || !chain.search->properties.empty()) {
+    return {};
   }
   if (expand == nullptr) return {{false, chain.search->label}};
   const std::set<std::string> types(expand->types.begin(), expand->types.end());
@@ -352,21 +378,15 @@ void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes) {
     }
     links.push_back((*links.back())->children.data());
   }
+  if (!writes && UseCountOfType(links)) return;
   const Chain chain = ChainOf(std::move(links));
   if (chain.search == nullptr || UseIndexOrder(chain, statistics) ||
       UseIndexEnds(chain, statistics) || writes) {
     return;
   }
-  auto count = std::make_unique<CountNode>();
-  count->specs = CountedBy(chain);
+  std::vector<txn::CountSpec> counted = CountedBy(chain);
   UseShards(chain);
-  if (count->specs.empty()) return;
-  const AggregateNode& aggregate = *At<AggregateNode>(chain.aggregate);
-  for (const Expr* call : aggregate.calls) count->slots.push_back(call->slot);
-  count->width = aggregate.width;
-  count->estimate = aggregate.estimate;
-  count->fallback = std::move(*chain.aggregate);
-  *chain.aggregate = std::move(count);
+  if (!counted.empty()) UseCounts(*chain.aggregate, std::move(counted));
 }
 
 }  // namespace graphdb::cypher

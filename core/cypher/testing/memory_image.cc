@@ -49,8 +49,8 @@ Task<absl::Status> StepInTurn(std::vector<ParallelTask*> tasks, Random random) {
 }  // namespace
 
 absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphState& from,
-                                          const GraphState& to, size_t bytes_max) {
-  image::ImageEditor editor(std::move(image), bytes_max);
+                                          const GraphState& to, image::ImageSpace space) {
+  image::ImageEditor editor(std::move(image), space, /*may_repeat=*/true);
   GRAPHDB_RETURN_IF_ERROR(editor.PutNodes(PageOfChanges(from.nodes, to.nodes)));
   GRAPHDB_RETURN_IF_ERROR(
       editor.PutRelationships(PageOfChanges(from.relationships, to.relationships)));
@@ -60,8 +60,9 @@ absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphStat
   return editor.Take();
 }
 
-absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits, size_t bytes_max) {
-  return EditImage(std::make_shared<image::GraphImage>(block_bits), {}, state, bytes_max);
+absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits,
+                                        image::ImageSpace space) {
+  return EditImage(std::make_shared<image::GraphImage>(block_bits), {}, state, space);
 }
 
 void RunTasksInTurn(uint64_t seed, int* tasks_run, ExecuteOptions* options) {

@@ -10,15 +10,15 @@
 #include "absl/status/statusor.h"
 #include "core/cypher/api/query.h"
 #include "core/cypher/testing/memory_graph.h"
-#include "core/storage/image/graph_image.h"
+#include "core/storage/image/image_space.h"
 
 namespace graphdb::cypher {
 
 // Applies the differences between two states to an image of the first.
 absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphState& from,
-                                          const GraphState& to, size_t bytes_max = SIZE_MAX);
+                                          const GraphState& to, image::ImageSpace space = {});
 absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits = 1,
-                                        size_t bytes_max = SIZE_MAX);
+                                        image::ImageSpace space = {});
 
 // Makes a statement run its tasks in an order that `seed` determines, in the shortest steps.
 // `tasks_run` counts them.

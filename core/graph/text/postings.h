@@ -54,4 +54,14 @@ struct Postings {
   Totals totals;
 };
 
+struct Hit {
+  uint64_t id = 0;
+  double score = 0;
+};
+
+// The better score comes first, and among equal ones the lower id.
+inline bool IsBetter(const Hit& a, const Hit& b) {
+  return a.score != b.score ? a.score > b.score : a.id < b.id;
+}
+
 }  // namespace graphdb::text

@@ -25,7 +25,10 @@ struct Occurrences {
   uint64_t id = 0;
   absl::string_view bytes;
 };
-using List = std::vector<Occurrences>;  // ascending by id
+struct List {
+  std::vector<Occurrences> postings;  // ascending by id
+  size_t elements = 0;                // that have the term, also in other parts of the graph
+};
 
 // Returns the number of terms in the field.
 uint64_t Decode(absl::string_view bytes, std::vector<int64_t>* positions) {
@@ -129,7 +132,7 @@ class Ranker {
   Ranker(const Query& query, uint64_t steps_max, const CountSteps& count)
       : query_(query), steps_max_(steps_max), count_(count) {}
 
-  absl::Status Load(const std::vector<Postings>& parts) {
+  absl::Status Load(absl::Span<const Postings> parts, const TermCounts& counts) {
     totals_.resize(2 * graph::kIndexPropertiesMax);
     auto list = lists_.end();
     for (const Postings& part : parts) {
@@ -139,13 +142,16 @@ class Ranker {
         if (list == lists_.end() || list->first != posting.key) {
           list = lists_.try_emplace(posting.key).first;
         }
-        list->second.push_back({posting.id, posting.occurrences});
+        list->second.postings.push_back({posting.id, posting.occurrences});
       }));
     }
     for (auto& [key, one] : lists_) {
-      if (count_) GRAPHDB_RETURN_IF_ERROR(count_(one.size()));
-      absl::c_sort(one, [](const Occurrences& a, const Occurrences& b) { return a.id < b.id; });
+      if (count_) GRAPHDB_RETURN_IF_ERROR(count_(one.postings.size()));
+      one.elements = one.postings.size();
+      absl::c_sort(one.postings,
+                   [](const Occurrences& a, const Occurrences& b) { return a.id < b.id; });
     }
+    for (const auto& [key, elements] : counts) lists_[key].elements = elements;
     return absl::OkStatus();
   }
 
@@ -220,9 +226,9 @@ class Ranker {
     for (const Clause::Word& word : phrase.words) {
       const auto list = lists_.find(TermKey(field, word.term));
       if (list == lists_.end()) return;
-      lists.emplace_back(list->second);
-      rarity += Rarity(field, list->second.size());
-      steps_ += list->second.size();
+      lists.emplace_back(list->second.postings);
+      rarity += Rarity(field, list->second.elements);
+      steps_ += list->second.postings.size();
     }
     PhraseMatcher matcher(phrase);
     const absl::Span<const Occurrences> candidates = lists[0];
@@ -256,14 +262,14 @@ class Ranker {
       const std::optional<double> weight = test.Weigh(it->first);
       if (!weight.has_value()) continue;
       terms.emplace_back(&it->second, *weight);
-      most = std::max(most, it->second.size());
-      steps_ += it->second.size();
+      most = std::max(most, it->second.elements);
+      steps_ += it->second.postings.size();
     }
     const double rarity = Rarity(field, most);
     Hits found;
     std::vector<int64_t> positions;
     for (const auto& [list, weight] : terms) {
-      for (const Occurrences& one : *list) {
+      for (const Occurrences& one : list->postings) {
         found.push_back({one.id, 1});
         if (clause.kind == Clause::Kind::kConstant) continue;
         const uint64_t length = Decode(one.bytes, &positions);
@@ -292,10 +298,22 @@ class Ranker {
 absl::StatusOr<std::vector<Hit>> Rank(const Query& query, const std::vector<Postings>& parts,
                                       uint64_t steps_max, const CountSteps& count) {
   Ranker ranker(query, steps_max, count);
-  GRAPHDB_RETURN_IF_ERROR(ranker.Load(parts));
+  GRAPHDB_RETURN_IF_ERROR(ranker.Load(parts, {}));
   GRAPHDB_ASSIGN_OR_RETURN(Hits hits, ranker.Evaluate(query.root));
   absl::c_sort(hits, IsBetter);
   return hits;
+}
+
+absl::StatusOr<std::vector<Hit>> RankPart(const Query& query, const Postings& part,
+                                          const TermCounts& counts, size_t best,
+                                          uint64_t steps_max) {
+  const CountSteps uncounted;
+  Ranker ranker(query, steps_max, uncounted);
+  GRAPHDB_RETURN_IF_ERROR(ranker.Load({&part, 1}, counts));
+  GRAPHDB_ASSIGN_OR_RETURN(const Hits hits, ranker.Evaluate(query.root));
+  Hits first(std::min(best, hits.size()));
+  std::partial_sort_copy(hits.begin(), hits.end(), first.begin(), first.end(), IsBetter);
+  return first;
 }
 
 }  // namespace graphdb::text

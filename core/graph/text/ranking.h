@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -18,16 +19,6 @@ namespace graphdb::text {
 // fulltext.steps_max: about one for each posting or position that a clause of the query visits.
 inline constexpr uint64_t kRankingStepsMax = 200'000'000;
 
-struct Hit {
-  uint64_t id = 0;
-  double score = 0;
-};
-
-// The better score comes first, and among equal ones the lower id.
-inline bool IsBetter(const Hit& a, const Hit& b) {
-  return a.score != b.score ? a.score > b.score : a.id < b.id;
-}
-
 // Is told of steps that have been taken. An error ends the ranking.
 using CountSteps = std::function<absl::Status(uint64_t steps)>;
 
@@ -36,5 +27,14 @@ using CountSteps = std::function<absl::Status(uint64_t steps)>;
 absl::StatusOr<std::vector<Hit>> Rank(const Query& query, const std::vector<Postings>& parts,
                                       uint64_t steps_max = kRankingStepsMax,
                                       const CountSteps& count = nullptr);
+
+// For each term key, the elements of the whole graph that have it.
+using TermCounts = std::map<absl::string_view, uint64_t>;
+
+// The first `best` matches of Rank among some elements. `part` has all their postings, and the
+// totals of the whole graph.
+absl::StatusOr<std::vector<Hit>> RankPart(const Query& query, const Postings& part,
+                                          const TermCounts& counts, size_t best,
+                                          uint64_t steps_max);
 
 }  // namespace graphdb::text

@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/index_key.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/index/written_values.h"
@@ -184,6 +185,24 @@ absl::StatusOr<Finding> ChangeFinder::InAllElements(bool relationships) const {
   return Finding::kUnchanged;
 }
 
+// Whether a node of the record has a changed, or a long, list of relationships of such a type.
+absl::StatusOr<bool> ChangeFinder::InLists(const v1::JournalRecord& record,
+                                           const NodeFilters& types) const {
+  if (GRAPHDB_MUTANT("rule-X13.validates-type")) return false;
+  const storage::ScanOptions options{
+      .ts = kMaxTimestamp, .entries_max = range_entries_, .visits_max = range_entries_};
+  for (const v1::NodeFilter& type : types) {
+    for (const uint64_t node : record.edge_nodes()) {
+      const storage::KeyRange list =
+          storage::EdgeRange(ElementId(node), graph::Direction::kOutgoing, type.label());
+      GRAPHDB_ASSIGN_OR_RETURN(const storage::ScanPage page,
+                               storage::ScanAt(reader_, list, options));
+      if (page.newest > start_ts_ || page.next.has_value()) return true;
+    }
+  }
+  return false;
+}
+
 absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) const {
   if (filters.empty()) return Finding::kUnchanged;
   if (!JournalCovers(state_.indexes(), start_ts_)) {
@@ -200,16 +219,28 @@ absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) cons
   if (!GRAPHDB_MUTANT("rule-X3.node-leaves")) images.push_back(start_ts_);
   VersionReader nodes(reader_, Tag::kNode);
   VersionReader edges(reader_, Tag::kEdge);
+  // The journal does not list the relationships of a type without an index.
+  NodeFilters types;
+  NodeFilters listed;
+  const auto is_unlisted = [this](const v1::NodeFilter& filter) {
+    return filter.relationships() && state_.cluster_version() >= kLargeQueriesClusterVersion &&
+           FindIndexOfType(state_.indexes(), filter.label()) == nullptr;
+  };
+  if (std::any_of(filters.begin(), filters.end(), is_unlisted)) {
+    for (const v1::NodeFilter& filter : filters)
+      *(is_unlisted(filter) ? types : listed).Add() = filter;
+  }
   size_t tested = 0;
   const auto matches = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
-    const auto keys = KeysToTest(record, state_.indexes(), filters);
+    const auto keys = KeysToTest(record, state_.indexes(), types.empty() ? filters : listed);
+    tested += static_cast<size_t>(types.size()) * record.edge_nodes().size();
     if (!keys.has_value() || (tested += keys->size()) > kValidatedNodesMax) return true;
     for (const std::string& key : *keys) {
       GRAPHDB_ASSIGN_OR_RETURN(const bool found,
                                MatchesAt(IsEdgeKey(key) ? edges : nodes, key, images, filters));
       if (found) return true;
     }
-    return false;
+    return InLists(record, types);
   };
   GRAPHDB_ASSIGN_OR_RETURN(const bool found, AnyCommitAfter(reader_, shard_, start_ts_, matches));
   if (tested > kValidatedNodesMax) return Finding::kTooManyNodes;

@@ -73,6 +73,7 @@ class ChangeFinder {
 
  private:
   absl::StatusOr<Finding> InAllElements(bool relationships) const;
+  absl::StatusOr<bool> InLists(const v1::JournalRecord& record, const NodeFilters& types) const;
 
   const env::KvReader& reader_;
   const ShardId shard_;

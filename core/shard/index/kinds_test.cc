@@ -10,7 +10,7 @@
 #include "core/graph/schema_proto.h"
 #include "core/graph/text/analyzer.h"
 #include "core/shard/index/entries.h"
-#include "core/shard/index/vector_search.h"
+#include "core/shard/index/search_aids.h"
 #include "core/shard/planted.h"
 #include "core/shard/stored_read.h"
 #include "core/shard/testing/machine.h"
@@ -75,7 +75,7 @@ class KindsTest : public testing::Test {
     options.shard = kShard;
     options.entries_max = entries_max;
     options.bytes_max = 1 << 20;
-    options.vectors = &part_;
+    options.aids = &aids_;
     return ReadStored(m_.engine(), read, Timestamp(ts), options)->search();
   }
 
@@ -102,7 +102,8 @@ class KindsTest : public testing::Test {
   Machine m_;
   uint32_t version_ = kIndexKindsClusterVersion;
   uint64_t revision_ = 0;
-  VectorPartRef part_;
+  SearchAids aids_;
+  VectorPartRef& part_ = aids_.vectors;
 };
 
 TEST_F(KindsTest, GoldenBytes) {

@@ -197,6 +197,11 @@ class Page {
       GRAPHDB_ASSIGN_OR_RETURN(const bool matches, RecordMatches(filters_, key, record));
       if (!matches) return false;
     }
+    if (!search_.lacking().empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value,
+                               DecodeProperty(key, record, search_.lacking()));
+      return value.is_null();
+    }
     if (search_.substring().empty()) return true;
     GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value,
                              DecodeProperty(key, record, search_.filter().properties(0)));
@@ -231,7 +236,10 @@ bool IsWellFormed(const v1::VectorSearch& search) {
 }
 
 bool IsWellFormed(const v1::TermSearch& search) {
-  return search.index().kind() == v1::IndexDefinition::FULLTEXT &&
+  const v1::TermRanking& ranking = search.ranking();
+  return ranking.counts().keys_size() == ranking.counts().elements_size() &&
+         ranking.slots().first() <= ranking.slots().last() && ranking.slots().last() < kSlotCount &&
+         search.index().kind() == v1::IndexDefinition::FULLTEXT &&
          graph::ValidateDefinition(graph::FromProto(search.index())).ok();
 }
 
@@ -266,8 +274,9 @@ NodeFilters FiltersOf(const v1::SearchNodes& search) {
   return filters;
 }
 
-absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
-                                        const v1::SearchNodes& search) {
+absl::StatusOr<v1::SearchResult> Search(
+    const SearchContext& context, const v1::SearchNodes& search,
+    const std::optional<std::vector<storage::KeyRange>>& positions) {
   const v1::NodeFilter& filter = search.filter();
   const std::string& from = search.from();
   if (search.substring().size() >= kTrigramBytes && !search.ordered() &&
@@ -279,7 +288,8 @@ absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
   const bool by_index = from.empty() ? index != nullptr || search.ordered() : from[0] != kByElement;
   if (!by_index) {
     return Page(context, search, kByElement)
-        .Collect(nullptr, PositionsOf(SlotsOf(context.state).ranges()));
+        .Collect(nullptr,
+                 positions.has_value() ? *positions : PositionsOf(SlotsOf(context.state).ranges()));
   }
   v1::SearchResult missing;
   missing.set_index_missing(true);

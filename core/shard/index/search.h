@@ -22,8 +22,10 @@ absl::Status CheckSearch(const v1::SearchNodes& search);
 NodeFilters FiltersOf(const v1::SearchNodes& search);
 
 // Requires a search without terms or vectors.
-absl::StatusOr<v1::SearchResult> Search(const SearchContext& context,
-                                        const v1::SearchNodes& search);
+// `positions` are as in SearchAids.
+absl::StatusOr<v1::SearchResult> Search(
+    const SearchContext& context, const v1::SearchNodes& search,
+    const std::optional<std::vector<storage::KeyRange>>& positions = {});
 
 // Replaces the nodes of `result` with the program's output or failure.
 absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,

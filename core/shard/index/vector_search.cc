@@ -176,7 +176,7 @@ class PartEditor {
     if (!vector.has_value()) return false;
     VectorChunk& chunk = OpenChunk();
     chunk.codes.Add(*vector);
-    chunk.versions.emplace_back(IdAt(key).value(), version.ts.value());
+    chunk.versions.Append({IdAt(key).value(), version.ts.value()});
     return true;
   }
 
@@ -214,12 +214,25 @@ size_t VectorPart::rows() const {
   return chunks.empty() ? 0 : (chunks.size() - 1) * kChunkRows() + chunks.back()->versions.size();
 }
 
-size_t VectorPart::bytes() const {
+size_t VectorPart::heap_bytes() const {
   size_t total = 0;
-  for (const auto& chunk : chunks) {
-    total += chunk->codes.bytes() + chunk->versions.capacity() * sizeof(chunk->versions[0]);
-  }
+  for (const auto& chunk : chunks) total += chunk->heap_bytes();
   return total;
+}
+
+void PageOutVectors(size_t heap_bytes_max, env::CacheFiles& files, VectorPartRef* part) {
+  size_t bytes = *part == nullptr ? 0 : (*part)->heap_bytes();
+  if (bytes <= heap_bytes_max) return;
+  auto moved = std::make_shared<VectorPart>(*std::exchange(*part, nullptr));
+  for (std::shared_ptr<const VectorChunk>& chunk : moved->chunks) {
+    if (bytes <= heap_bytes_max || chunk->heap_bytes() == 0) continue;
+    auto copy = std::make_shared<VectorChunk>(*chunk);
+    const auto arrays = std::tuple_cat(copy->codes.arrays(), std::tie(copy->versions));
+    if (!copy->mapping.PageOut(files, arrays).ok()) return;
+    GRAPHDB_COVER("shard.vectors_paged_out");
+    bytes -= std::exchange(chunk, std::move(copy))->heap_bytes();
+  }
+  *part = std::move(moved);
 }
 
 std::string VectorPartName(const v1::SearchNodes& search) {

@@ -22,7 +22,10 @@ namespace graphdb::shard {
 
 struct VectorChunk {
   graph::VectorCodes codes;
-  std::vector<std::pair<uint64_t, uint64_t>> versions;  // the id and the timestamp of each row
+  env::PagedArray<std::pair<uint64_t, uint64_t>> versions;  // the id and timestamp of each row
+  env::Mapping mapping = {};
+
+  size_t heap_bytes() const { return codes.heap_bytes() + versions.heap_bytes(); }
 };
 
 // Invariant: it has every version that `as_of` sees at a position below `loaded_to`.
@@ -36,7 +39,7 @@ struct VectorPart {
   size_t changes = 0;  // elements that have been written since
 
   size_t rows() const;
-  size_t bytes() const;
+  size_t heap_bytes() const;
 };
 
 using VectorPartRef = std::shared_ptr<const VectorPart>;
@@ -48,5 +51,9 @@ std::string VectorPartName(const v1::SearchNodes& search);
 // the search has made a better one.
 absl::StatusOr<v1::SearchResult> SearchVectors(const SearchContext& context,
                                                const v1::SearchNodes& search, VectorPartRef* part);
+
+// Moves chunks to the files until `*part` fits into `heap_bytes_max`. It sets `*part` to null if
+// that fails.
+void PageOutVectors(size_t heap_bytes_max, env::CacheFiles& files, VectorPartRef* part);
 
 }  // namespace graphdb::shard

@@ -33,4 +33,27 @@ graph::Relationship GraphImage::RelationshipAt(Number number, bool with_properti
   return whole;
 }
 
+Footprint GraphImage::footprint() const {
+  std::vector<const BlockTable*> tables;
+  relationship_properties.AddTables(&tables);
+  node_properties.AddTables(&tables);
+  relationships.AddTables(&tables);
+  nodes.AddTables(&tables);
+  Footprint sum;
+  for (const BlockTable* const table : tables) {
+    const Footprint one = table->footprint();
+    sum = {sum.heap + one.heap, sum.mapped + one.mapped, sum.fixed + one.fixed};
+  }
+  return sum;
+}
+
+std::vector<BlockTable*> GraphImage::EditTables(TableTest wanted) {
+  std::vector<BlockTable*> tables;
+  relationship_properties.EditTables(wanted, &tables);
+  node_properties.EditTables(wanted, &tables);
+  relationships.EditTables(wanted, &tables);
+  nodes.EditTables(wanted, &tables);
+  return tables;
+}
+
 }  // namespace graphdb::image

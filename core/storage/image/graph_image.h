@@ -1,7 +1,7 @@
-// GraphImage: the whole graph as of one timestamp, in the form that queries work on: numbered
+// GraphImage: the graph as of one timestamp, in the form that queries work on: numbered
 // nodes, packed adjacency lists and typed property columns (docs/internals/read-cache.md).
 //
-// It is derived from the shards and never stored. An image does not change: ImageEditor makes the
+// It is derived from the shards. An image does not change: ImageEditor makes the
 // next one, which shares all blocks that have not changed.
 //
 // Thread-safe.
@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "core/graph/element.h"
 #include "core/graph/statistics.h"
@@ -38,12 +39,17 @@ struct GraphImage {
 
   uint64_t elements() const { return nodes.live() + relationships.live(); }
   uint64_t deleted() const { return nodes.numbered() + relationships.numbered() - elements(); }
-  size_t bytes() const {
-    return nodes.bytes() + relationships.bytes() + node_properties.bytes() +
-           relationship_properties.bytes();
+  Footprint footprint() const;
+
+  // Unshares the tables that pass the test. Those that statements read at random come last.
+  std::vector<BlockTable*> EditTables(TableTest wanted);
+  void Transfer(Archive& archive) {
+    archive(has_relationships, nodes, relationships, node_properties, relationship_properties);
   }
 
   int block_bits;
+  bool has_relationships = true;  // otherwise they have not been loaded
+  bool lacked_space = false;      // columns have been dropped for that reason
   NodeTable nodes;
   RelationshipTable relationships;
   Properties node_properties;

@@ -13,19 +13,30 @@ namespace {
 
 // The statistics are computed again after this share of the elements has changed.
 constexpr uint64_t kStatisticsDivisor = 8;
+// Each edit may copy a few blocks to the heap.
+constexpr uint64_t kEditsPerFit = 256;
 
 absl::Status MalformedPage() { return absl::DataLossError("a page of the graph is malformed"); }
 
 }  // namespace
 
-ImageEditor::ImageEditor(ImageRef base, size_t bytes_max)
-    : base_(std::move(base)), bytes_max_(bytes_max), image_(std::make_shared<GraphImage>(*base_)) {}
+ImageEditor::ImageEditor(ImageRef base, ImageSpace space, bool may_repeat)
+    : base_(std::move(base)),
+      space_(space),
+      may_repeat_(may_repeat),
+      image_(std::make_shared<GraphImage>(*base_)) {}
+
+void ImageEditor::BeginRelationships() {
+  image_->has_relationships = true;
+  image_->statistics = nullptr;
+}
 
 absl::Status ImageEditor::PutNodes(absl::string_view page) {
   PagedNode node;
-  for (ByteReader in(page); !in.empty(); ++image_->edits_since_statistics) {
+  for (ByteReader in(page); !in.empty();) {
     if (!Read(&in, &node)) return MalformedPage();
     GRAPHDB_RETURN_IF_ERROR(Put(node));
+    GRAPHDB_RETURN_IF_ERROR(CountEdit());
   }
   return Fit();
 }
@@ -57,14 +68,15 @@ absl::Status ImageEditor::Put(const PagedNode& node) {
 }
 
 absl::Status ImageEditor::PutRelationships(absl::string_view page) {
-  const bool may_repeat = base_->statistics != nullptr;
+  if (!image_->has_relationships) return absl::OkStatus();
   PagedRelationship relationship;
-  for (ByteReader in(page); !in.empty(); ++image_->edits_since_statistics) {
+  for (ByteReader in(page); !in.empty();) {
     const absl::string_view rest = in.rest();
     if (!Read(&in, &relationship)) return MalformedPage();
     const auto key_bytes = static_cast<size_t>(relationship.type.end() - rest.begin());
-    if (may_repeat && !seen_.Insert(std::string(rest.substr(0, key_bytes)), true)) continue;
+    if (may_repeat_ && !seen_.Insert(std::string(rest.substr(0, key_bytes)), true)) continue;
     GRAPHDB_RETURN_IF_ERROR(Put(relationship));
+    GRAPHDB_RETURN_IF_ERROR(CountEdit());
   }
   return Fit();
 }
@@ -85,15 +97,16 @@ absl::Status ImageEditor::Put(const PagedRelationship& relationship) {
   if (type >= unlinked_.size()) unlinked_.resize(type + size_t{1});
   Number number = table.Find(type, start, end, id);
   if (!exists) {
-    if (number != kNoNumber) unlinked_[type].removed.push_back(number);
+    if (number == kNoNumber) return absl::OkStatus();
+    unlinked_[type].removed.push_back(number);
+    table.CountRemoval();
     return absl::OkStatus();
   }
   const ColumnNumbers none;
   const ColumnNumbers& before = number == kNoNumber ? none : table.type(type).columns;
   if (number == kNoNumber) {
     GRAPHDB_ASSIGN_OR_RETURN(number, table.Add(type, start, end, id));
-    unlinked_[type].added.push_back(number);
-    unlinked_entries_ += 2;
+    unlinked_[type].Add(number);
   }
   Properties& properties = image_->relationship_properties;
   if (!properties.complete()) return absl::OkStatus();
@@ -105,32 +118,35 @@ absl::Status ImageEditor::Put(const PagedRelationship& relationship) {
   return absl::OkStatus();
 }
 
+absl::Status ImageEditor::CountEdit() {
+  return ++image_->edits_since_statistics % kEditsPerFit == 0 ? Fit() : absl::OkStatus();
+}
+
 absl::Status ImageEditor::Fit() {
-  const auto bytes = [this] { return image_->bytes() + unlinked_entries_ * 2 * sizeof(Number); };
-  for (size_t used = bytes(); used > bytes_max_;) {
+  while (!FitImage(space_, image_.get()).ok()) {
     GRAPHDB_COVER("image.column_dropped");
-    const size_t freed = image_->node_properties.DropLargest();
-    used -= freed;
-    if (freed > 0) continue;
+    image_->lacked_space = true;
+    if (image_->node_properties.DropLargest()) continue;
     image_->relationship_properties.DropAll();
-    if (bytes() <= bytes_max_) break;
-    return absl::ResourceExhaustedError("the graph does not fit into query.read_cache");
+    return FitImage(space_, image_.get());
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<bool> ImageEditor::Step() {
-  for (; steps_ < 2 * unlinked_.size(); ++steps_) {
-    const auto type = static_cast<TypeNumber>(steps_ / 2);
-    Unlinked& changes = unlinked_[type];
-    if (changes.added.empty() && changes.removed.empty()) continue;
-    const auto side = static_cast<Side>(steps_++ % 2);
-    image_->relationships.Link(type, side, changes.added, changes.removed, image_->nodes);
-    unlinked_entries_ -= changes.added.size();
-    if (side == kEnd) changes = Unlinked();
+  for (; linked_ < 2 * unlinked_.size(); ++linked_) {
+    const auto type = static_cast<TypeNumber>(linked_ / 2);
+    if (unlinked_[type].empty()) continue;
+    if (!linker_)
+      linker_.emplace(unlinked_[type], type, static_cast<Side>(linked_ % 2), image_.get());
+    if (linker_->Step()) {
+      linker_.reset();
+      ++linked_;
+    }
     GRAPHDB_RETURN_IF_ERROR(Fit());
     return false;
   }
+  if (MakeRoomForPages(space_, image_.get())) return false;
   if (image_->statistics == nullptr ||
       image_->edits_since_statistics > image_->elements() / kStatisticsDivisor) {
     image_->statistics = std::make_shared<graph::GraphStatistics>(StatisticsOf(*image_));

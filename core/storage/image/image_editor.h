@@ -1,14 +1,15 @@
 // ImageEditor: makes an image from pages of all elements, or from an image and pages of changes.
 //
-//   ImageEditor editor(base, bytes_max);
+//   ImageEditor editor(base, space, may_repeat);
 //   editor.PutNodes(page);          // all nodes come first
 //   editor.PutRelationships(page);
 //   while (!*editor.Step()) {}
 //   ImageRef next = editor.Take();
 //
-// Columns are dropped as needed to stay within `bytes_max`: those of nodes first, the largest one
-// first. Errors: kResourceExhausted if the graph does not fit even so, and kDataLoss for pages that
-// are malformed or that have a relationship without its nodes. An editor is void after an error.
+// If neither the memory nor the files have space, columns are dropped: those of nodes first, the
+// largest one first. Errors: kResourceExhausted if the graph does not fit even so, and kDataLoss
+// for pages that are malformed or that have a relationship without its nodes. An editor is void
+// after an error.
 //
 // One thread at a time.
 #pragma once
@@ -16,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -23,6 +25,8 @@
 #include "core/base/lookup_map.h"
 #include "core/storage/image/graph_image.h"
 #include "core/storage/image/image_page.h"
+#include "core/storage/image/image_space.h"
+#include "core/storage/image/linker.h"
 
 namespace graphdb::image {
 
@@ -33,9 +37,12 @@ inline uint64_t LeastBytes(uint64_t nodes, uint64_t relationships) {
 
 class ImageEditor {
  public:
-  // Pages may repeat an element only if `base` has had elements.
-  ImageEditor(ImageRef base, size_t bytes_max);
+  // If the pages `may_repeat` elements, the last state of a node counts, and the first one of a
+  // relationship.
+  ImageEditor(ImageRef base, ImageSpace space, bool may_repeat);
 
+  // An image without relationships ignores their pages until this call. All of them must follow.
+  void BeginRelationships();
   absl::Status PutNodes(absl::string_view page);
   absl::Status PutRelationships(absl::string_view page);
   // Does a part of the remaining work. Returns true when the image is complete.
@@ -43,23 +50,19 @@ class ImageEditor {
   ImageRef Take() { return std::move(image_); }
 
  private:
-  // Of one type, for RelationshipTable::Link.
-  struct Unlinked {
-    std::vector<Number> added;
-    std::vector<Number> removed;
-  };
-
   absl::Status Put(const PagedNode& node);
   absl::Status Put(const PagedRelationship& relationship);
+  absl::Status CountEdit();
   absl::Status Fit();
 
   const ImageRef base_;
-  const size_t bytes_max_;
+  const ImageSpace space_;
+  const bool may_repeat_;
   std::shared_ptr<GraphImage> image_;
   std::vector<Unlinked> unlinked_;
-  uint64_t unlinked_entries_ = 0;
-  size_t steps_ = 0;
-  LookupMap<std::string, bool> seen_;  // the relationships of this edit, if `base` is not new
+  size_t linked_ = 0;  // sides, of all types
+  std::optional<Linker> linker_;
+  LookupMap<std::string, bool> seen_;  // the relationships of this edit, if they may repeat
   ColumnNumbers columns_;              // of the last element
 };
 

@@ -14,6 +14,18 @@ namespace {
 
 constexpr Threshold kImageLabelSets{"image-label-sets", kLabelSetsMax};
 
+// It begins with the slot. The rest of a mixed id is often a counter, so it is mixed again.
+uint64_t IndexHash(ElementId id) {
+  const uint64_t mixed = storage::MixId(id.value());
+  return (mixed & ~storage::kCounterMax) | (storage::MixId(mixed) & storage::kCounterMax);
+}
+
+void EnterByHash(uint64_t hash, Number node, PagedArray<Number>* table) {
+  const size_t mask = table->size() - 1;
+  while ((*table)[hash & mask] != kNoNumber) ++hash;
+  table->Set(hash & mask, node);
+}
+
 }  // namespace
 
 void AddColumns(const ColumnNumbers& more, ColumnNumbers* all) {
@@ -24,20 +36,20 @@ void AddColumns(const ColumnNumbers& more, ColumnNumbers* all) {
 
 NodeTable::NodeTable(int block_bits) : block_bits_(block_bits) {
   sets_.push_back(std::make_shared<LabelSet>());  // kDeleted
-  index_.Put(0, std::vector<Number>(block_rows(), kNoNumber));
 }
 
-size_t NodeTable::SlotOf(ElementId id) const {
-  const size_t mask = index_.size() * block_rows() - 1;
-  for (size_t slot = storage::MixId(id.value()) & mask;; slot = (slot + 1) & mask) {
-    const Number node = index_[slot >> block_bits_][RowOf(slot)];
-    if (node == kNoNumber || IdOf(node) == id) return slot;
-  }
+size_t NodeTable::PartOf(uint64_t hash) const {
+  return hash >> (64 - std::min(block_bits_ + 1, storage::kSlotBits));
 }
 
 Number NodeTable::Find(ElementId id) const {
-  const size_t slot = SlotOf(id);
-  return index_[slot >> block_bits_][RowOf(slot)];
+  uint64_t hash = IndexHash(id);
+  const IndexPart* const part = index_.Find(PartOf(hash));
+  if (part == nullptr) return kNoNumber;
+  for (const size_t mask = part->nodes.size() - 1;; ++hash) {
+    const Number node = part->nodes[hash & mask];
+    if (node == kNoNumber || IdOf(node) == id) return node;
+  }
 }
 
 std::vector<uint8_t> NodeTable::SetsWith(const std::vector<std::string>& labels) const {
@@ -51,9 +63,13 @@ std::vector<uint8_t> NodeTable::SetsWith(const std::vector<std::string>& labels)
   return passes;
 }
 
-size_t NodeTable::bytes() const {
-  return block_rows() *
-         (blocks_.size() * (sizeof(uint64_t) + sizeof(SetNumber)) + index_.size() * sizeof(Number));
+void NodeTable::AddTables(std::vector<const BlockTable*>* tables) const {
+  tables->insert(tables->end(), {&blocks_, &index_});
+}
+
+void NodeTable::EditTables(TableTest wanted, std::vector<BlockTable*>* tables) {
+  if (wanted(index_)) tables->push_back(&index_);
+  if (wanted(blocks_)) tables->push_back(&blocks_);
 }
 
 absl::StatusOr<SetNumber> NodeTable::SetFor(absl::string_view encoded) {
@@ -81,14 +97,11 @@ absl::StatusOr<Number> NodeTable::Add(ElementId id, SetNumber set) {
     labels.last_block = blocks_.size();
     blocks_.Put(labels.last_block, NodeBlock());
   }
-  if (2 * (numbered_ + 1) > index_.size() * block_rows()) GrowIndex();
   NodeBlock& block = blocks_.Edit(labels.last_block);
   const auto node = static_cast<Number>(labels.last_block << block_bits_ | block.ids.size());
   block.uniform = block.uniform && (block.sets.empty() || block.sets[0] == set);
-  block.ids.reserve(block_rows());
-  block.sets.reserve(block_rows());
-  block.ids.push_back(id.value());
-  block.sets.push_back(set);
+  block.ids.Append(id.value(), block_rows());
+  block.sets.Append(set, block_rows());
   ++labels.nodes;
   ++numbered_;
   Index(id, node);
@@ -96,29 +109,28 @@ absl::StatusOr<Number> NodeTable::Add(ElementId id, SetNumber set) {
 }
 
 void NodeTable::Index(ElementId id, Number node) {
-  const size_t slot = SlotOf(id);
-  index_.Edit(slot >> block_bits_)[RowOf(slot)] = node;
-}
-
-void NodeTable::GrowIndex() {
-  const size_t pages = 2 * index_.size();
-  for (size_t i = 0; i < pages; ++i) index_.Put(i, std::vector<Number>(block_rows(), kNoNumber));
-  for (size_t i = 0; i < blocks_.size(); ++i) {
-    for (size_t row = 0; row < blocks_[i].ids.size(); ++row) {
-      Index(ElementId(blocks_[i].ids[row]), static_cast<Number>(i << block_bits_ | row));
+  const uint64_t hash = IndexHash(id);
+  const size_t place = PartOf(hash);
+  IndexPart& part = index_.Find(place) != nullptr ? index_.Edit(place) : index_.Put(place, {});
+  if (2 * ++part.used > part.nodes.size()) {
+    PagedArray<Number> larger(std::max<size_t>(2 * part.nodes.size(), 2), kNoNumber);
+    for (const Number old : part.nodes) {
+      if (old != kNoNumber) EnterByHash(IndexHash(IdOf(old)), old, &larger);
     }
+    part.nodes = std::move(larger);
   }
+  EnterByHash(hash, node, &part.nodes);
 }
 
 void NodeTable::Move(Number node, SetNumber set) {
   NodeBlock& block = blocks_.Edit(node >> block_bits_);
   --Unshare(sets_[block.sets[RowOf(node)]]).nodes;
   ++Unshare(sets_[set]).nodes;
-  block.sets[RowOf(node)] = set;
+  block.sets.Set(RowOf(node), set);
   // A scan skips a block whole once all its nodes have been deleted.
   const auto is_same = [set](SetNumber other) { return other == set; };
-  block.uniform =
-      is_same(block.sets.back()) && std::all_of(block.sets.begin(), block.sets.end(), is_same);
+  block.uniform = is_same(block.sets[block.sets.size() - 1]) &&
+                  std::all_of(block.sets.begin(), block.sets.end(), is_same);
 }
 
 void NodeTable::UseColumns(SetNumber set, const ColumnNumbers& columns) {

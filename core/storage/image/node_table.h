@@ -31,12 +31,17 @@ struct LabelSet {
   ColumnNumbers columns;
   uint64_t nodes = 0;
   size_t last_block = SIZE_MAX;
+
+  void Transfer(Archive& archive) { archive(labels, columns, nodes, last_block); }
 };
 
 struct NodeBlock {
-  std::vector<uint64_t> ids;
-  std::vector<SetNumber> sets;
+  PagedArray<uint64_t> ids;
+  PagedArray<SetNumber> sets;
   bool uniform = true;  // all of `sets` are equal
+
+  auto arrays() { return std::tie(ids, sets); }
+  auto summary() { return std::tie(uniform); }
 };
 
 class NodeTable {
@@ -54,7 +59,6 @@ class NodeTable {
   std::vector<uint8_t> SetsWith(const std::vector<std::string>& labels) const;
   uint64_t numbered() const { return numbered_; }  // with the deleted ones
   uint64_t live() const { return numbered_ - set(kDeleted).nodes; }
-  size_t bytes() const;
 
   // `encoded` is as graph::EncodeLabels writes it. kResourceExhausted above kLabelSetsMax.
   absl::StatusOr<SetNumber> SetFor(absl::string_view encoded);
@@ -63,20 +67,32 @@ class NodeTable {
   void Move(Number node, SetNumber set);
   void UseColumns(SetNumber set, const ColumnNumbers& columns);
 
+  // As in GraphImage.
+  void AddTables(std::vector<const BlockTable*>* tables) const;
+  void EditTables(TableTest wanted, std::vector<BlockTable*>* tables);
+  void Transfer(Archive& archive) { archive(blocks_, index_, names_, sets_, numbered_); }
+
  private:
   using SetNames = std::map<std::string, SetNumber, std::less<>>;
+  // A hash table, with open addressing, for the ids of some neighboring slots. A load reads the
+  // nodes slot by slot, and so changes few of these at a time.
+  struct IndexPart {
+    PagedArray<Number> nodes;
+    size_t used = 0;
+
+    auto arrays() { return std::tie(nodes); }
+    auto summary() { return std::tie(used); }
+  };
 
   size_t block_rows() const { return size_t{1} << block_bits_; }
   size_t RowOf(size_t number) const { return number & (block_rows() - 1); }
   const NodeBlock& BlockOf(Number node) const { return blocks_[node >> block_bits_]; }
-  // The slot of the index that has the id, or the empty one where it belongs.
-  size_t SlotOf(ElementId id) const;
+  size_t PartOf(uint64_t hash) const;
   void Index(ElementId id, Number node);
-  void GrowIndex();
 
   int block_bits_;
   Blocks<NodeBlock> blocks_;
-  Blocks<std::vector<Number>> index_;  // a hash table from ids, with open addressing
+  Blocks<IndexPart> index_;
   std::shared_ptr<const SetNames> names_ = std::make_shared<SetNames>();
   std::vector<std::shared_ptr<const LabelSet>> sets_;
   uint64_t numbered_ = 0;

@@ -15,7 +15,8 @@ constexpr Threshold kImageValueBytes{"image-value-bytes", kValueBytesMax};
 constexpr Threshold kImageColumns{"image-columns", kColumnsMax};
 
 size_t BytesOf(const PropertyColumn& column) {
-  return column.block_bytes + column.blocks.table_bytes();
+  const Footprint used = column.blocks.footprint();
+  return used.memory() + used.mapped;
 }
 
 }  // namespace
@@ -36,10 +37,14 @@ graph::PropertyMap Properties::All(Number element, const ColumnNumbers& used) co
   return all;
 }
 
-size_t Properties::bytes() const {
-  size_t total = 0;
-  for (const auto& one : columns_) total += BytesOf(*one) + 2 * one->key.size();
-  return total;
+void Properties::AddTables(std::vector<const BlockTable*>* tables) const {
+  for (const auto& one : columns_) tables->push_back(&one->blocks);
+}
+
+void Properties::EditTables(TableTest wanted, std::vector<BlockTable*>* tables) {
+  for (auto& one : columns_) {
+    if (wanted(one->blocks)) tables->push_back(&Unshare(one).blocks);
+  }
 }
 
 absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::string_view encoded,
@@ -71,27 +76,25 @@ void Properties::Set(uint16_t number, Number element, const ValueView& value) {
   PropertyColumn& edited = Unshare(columns_[number]);
   const size_t place = element >> block_bits_;
   const ValueBlock* const old = edited.blocks.Find(place);
-  if (old != nullptr) edited.block_bytes -= old->bytes();
   ValueBlock& block = old != nullptr
                           ? edited.blocks.Edit(place)
                           : edited.blocks.Put(place, ValueBlock(size_t{1} << block_bits_));
   block.Set(RowOf(element), value);
-  edited.block_bytes += block.bytes();
 }
 
 void Properties::Drop(size_t number) {
   columns_[number] =
-      std::make_shared<PropertyColumn>(PropertyColumn{columns_[number]->key, {}, 0, true});
+      std::make_shared<PropertyColumn>(PropertyColumn{columns_[number]->key, {}, true});
   complete_ = false;
 }
 
-size_t Properties::DropLargest() {
+bool Properties::DropLargest() {
   const auto largest =
       std::max_element(columns_.begin(), columns_.end(),
                        [](const auto& a, const auto& b) { return BytesOf(*a) < BytesOf(*b); });
-  const size_t freed = largest == columns_.end() ? 0 : BytesOf(**largest);
-  if (freed > 0) Drop(static_cast<size_t>(largest - columns_.begin()));
-  return freed;
+  if (largest == columns_.end() || BytesOf(**largest) == 0) return false;
+  Drop(static_cast<size_t>(largest - columns_.begin()));
+  return true;
 }
 
 void Properties::DropAll() {

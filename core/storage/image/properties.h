@@ -1,6 +1,6 @@
 // Properties: the property columns of all nodes, or of all relationships, of an image.
 //
-// A column that takes too much memory is dropped. Its values are then read from the shards.
+// A column for which there is no space is dropped. Its values are then read from the shards.
 //
 // Value type whose copies share their blocks; thread-safe while it is not changed.
 #pragma once
@@ -25,8 +25,9 @@ inline constexpr size_t kColumnsMax = 4096;  // read_cache.columns_max
 struct PropertyColumn {
   std::string key;
   Blocks<ValueBlock> blocks;
-  size_t block_bytes = 0;
   bool dropped = false;
+
+  void Transfer(Archive& archive) { archive(key, blocks, dropped); }
 };
 
 // The columns in which some group of elements may have values, ascending.
@@ -48,15 +49,19 @@ class Properties {
   bool complete() const { return complete_; }
   // Requires complete().
   graph::PropertyMap All(Number element, const ColumnNumbers& used) const;
-  size_t bytes() const;
 
   // Replaces the values of an element, which had none outside `before`. `encoded` is as
   // graph::EncodeProperties writes it, or empty. Returns the columns that it has values in.
   absl::Status Put(Number element, const ColumnNumbers& before, absl::string_view encoded,
                    ColumnNumbers* after);
-  // Returns the bytes that this frees: 0 if no column is left.
-  size_t DropLargest();
+  // Returns false if no column is left.
+  bool DropLargest();
   void DropAll();
+
+  // As in GraphImage.
+  void AddTables(std::vector<const BlockTable*>* tables) const;
+  void EditTables(TableTest wanted, std::vector<BlockTable*>* tables);
+  void Transfer(Archive& archive) { archive(keys_, columns_, complete_, takes_keys_); }
 
  private:
   using Keys = std::map<std::string, uint16_t, std::less<>>;

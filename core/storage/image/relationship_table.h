@@ -39,11 +39,12 @@ struct Neighbors {
 };
 
 struct AdjacencyBlock {
-  std::vector<uint32_t> offsets;  // one more than the block has rows
-  std::vector<Number> nodes;
-  std::vector<Number> relationships;
+  PagedArray<uint32_t> offsets;  // one more than the block has rows
+  PagedArray<Number> nodes;
+  PagedArray<Number> relationships;
 
-  size_t bytes() const { return sizeof(Number) * (offsets.size() + 2 * nodes.size()); }
+  auto arrays() { return std::tie(offsets, nodes, relationships); }
+  static auto summary() { return std::tie(); }
 };
 
 // The lists of all nodes for one type and side.
@@ -63,10 +64,12 @@ struct Adjacency {
       __builtin_prefetch(&block->offsets[node & ((Number{1} << block_bits) - 1)]);
   }
 
+  void AddSet(SetNumber set);
+  void Transfer(Archive& archive) { archive(block_bits, blocks, sets); }
+
   int block_bits = 0;
   Blocks<AdjacencyBlock> blocks;
   std::vector<SetNumber> sets;  // every node with a list has one of these
-  size_t block_bytes = 0;
 };
 
 struct RelationshipType {
@@ -75,12 +78,19 @@ struct RelationshipType {
   bool has_loops = false;  // or has had
   ColumnNumbers columns;
   size_t last_block = SIZE_MAX;
+
+  void Transfer(Archive& archive) {
+    archive(name, sides[kStart], sides[kEnd], has_loops, columns, last_block);
+  }
 };
 
 struct RelationshipBlock {
   TypeNumber type = 0;
-  std::vector<uint64_t> ids;
-  std::array<std::vector<Number>, 2> nodes;  // by side
+  PagedArray<uint64_t> ids;
+  std::array<PagedArray<Number>, 2> nodes;  // by side
+
+  auto arrays() { return std::tie(ids, nodes[kStart], nodes[kEnd]); }
+  auto summary() { return std::tie(type); }
 };
 
 class RelationshipTable {
@@ -101,18 +111,21 @@ class RelationshipTable {
   }
   uint64_t numbered() const { return numbered_; }  // with the deleted ones
   uint64_t live() const { return live_; }
-  size_t bytes() const;
 
   // kResourceExhausted above kTypesMax.
   absl::StatusOr<TypeNumber> TypeFor(absl::string_view name);
-  // Gives it a number. It is in no list until Link has been called for both sides.
+  // Gives it a number. It is in no list until a Linker has entered it.
   absl::StatusOr<Number> Add(TypeNumber type, Number start, Number end, RelationshipId id);
-  // Rebuilds the blocks of lists that gain or lose relationships.
-  void Link(TypeNumber type, Side side, const std::vector<Number>& added,
-            const std::vector<Number>& removed, const NodeTable& nodes);
+  void CountRemoval() { --live_; }
+  Adjacency& EditLists(TypeNumber type, Side side) { return Unshare(types_[type]).sides[side]; }
   // The node has moved to another label set.
   void NoteSet(Number node, SetNumber set);
   void UseColumns(TypeNumber type, const ColumnNumbers& columns);
+
+  // As in GraphImage.
+  void AddTables(std::vector<const BlockTable*>* tables) const;
+  void EditTables(TableTest wanted, std::vector<BlockTable*>* tables);
+  void Transfer(Archive& archive) { archive(blocks_, names_, types_, numbered_, live_); }
 
  private:
   using TypeNames = std::map<std::string, TypeNumber, std::less<>>;

@@ -46,7 +46,7 @@ graph::Value ValueOf(const ValueView& view) {
   return graph::DecodeValue(&in).value_or(graph::Value::Null());  // checked when it was stored
 }
 
-ValueBlock::ValueBlock(size_t rows) : kinds_(rows, ValueKind::kAbsent), words_(rows) {
+ValueBlock::ValueBlock(size_t rows) : words_(rows, 0), kinds_(rows, ValueKind::kAbsent) {
   counts_[0] = static_cast<uint32_t>(rows);
 }
 
@@ -54,11 +54,11 @@ void ValueBlock::Set(size_t row, const ValueView& value) {
   unused_bytes_ += At(row).bytes.size();
   --counts_[static_cast<size_t>(kinds_[row])];
   ++counts_[static_cast<size_t>(value.kind)];
-  kinds_[row] = value.kind;
-  words_[row] = value.word;
+  kinds_.Set(row, value.kind);
+  words_.Set(row, value.word);
   if (value.kind >= ValueKind::kText) {
-    words_[row] = arena_.size() << kLengthBits | value.bytes.size();
-    arena_.append(value.bytes.data(), value.bytes.size());
+    words_.Set(row, arena_.size() << kLengthBits | value.bytes.size());
+    arena_.AppendAll({value.bytes.data(), value.bytes.size()});
   }
   kind_ = ValueKind::kAbsent;
   for (size_t kind = 1; kind < counts_.size(); ++kind) {
@@ -66,19 +66,19 @@ void ValueBlock::Set(size_t row, const ValueView& value) {
     kind_ = kind_ == ValueKind::kAbsent ? static_cast<ValueKind>(kind) : ValueKind::kEncoded;
   }
   if (unused_bytes_ > arena_.size() / 2) Compact();
-  if (row + 1 == kinds_.size()) arena_.shrink_to_fit();
+  if (row + 1 == kinds_.size()) arena_.ShrinkToFit();
 }
 
 void ValueBlock::Compact() {
-  std::string arena;
+  std::vector<char> arena;
   arena.reserve(arena_.size() - unused_bytes_);
   for (size_t row = 0; row < kinds_.size(); ++row) {
     if (kinds_[row] < ValueKind::kText) continue;
     const absl::string_view bytes = At(row).bytes;
-    words_[row] = arena.size() << kLengthBits | bytes.size();
-    arena.append(bytes.data(), bytes.size());
+    words_.Set(row, arena.size() << kLengthBits | bytes.size());
+    arena.insert(arena.end(), bytes.begin(), bytes.end());
   }
-  arena_ = std::move(arena);
+  arena_ = env::PagedArray<char>(std::move(arena));
   unused_bytes_ = 0;
 }
 

@@ -9,10 +9,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <string>
-#include <vector>
+#include <tuple>
 
 #include "absl/strings/string_view.h"
+#include "core/env/paged_array.h"
 #include "core/graph/value.h"
 
 namespace graphdb::image {
@@ -38,7 +38,7 @@ graph::Value ValueOf(const ValueView& view);
 
 class ValueBlock {
  public:
-  explicit ValueBlock(size_t rows);
+  explicit ValueBlock(size_t rows = 0);
 
   ValueView At(size_t row) const {
     const uint64_t word = words_[row];
@@ -59,19 +59,19 @@ class ValueBlock {
   // The kind of all values that are present, or kEncoded if they have several.
   ValueKind kind() const { return kind_; }
   bool has_gaps() const { return counts_[0] > 0; }
-  size_t bytes() const {
-    return sizeof(*this) + words_.size() * (sizeof(uint64_t) + 1) + arena_.capacity();
-  }
+
+  auto arrays() { return std::tie(words_, kinds_, arena_); }
+  auto summary() { return std::tie(kind_, counts_, unused_bytes_); }
 
  private:
   void Compact();
 
-  std::vector<ValueKind> kinds_;
-  std::vector<uint64_t> words_;
-  std::string arena_;
-  size_t unused_bytes_ = 0;           // of the arena
-  std::array<uint32_t, 6> counts_{};  // by kind
   ValueKind kind_ = ValueKind::kAbsent;
+  std::array<uint32_t, 6> counts_{};  // by kind
+  env::PagedArray<uint64_t> words_;
+  env::PagedArray<ValueKind> kinds_;
+  env::PagedArray<char> arena_;
+  size_t unused_bytes_ = 0;  // of the arena
 };
 
 }  // namespace graphdb::image

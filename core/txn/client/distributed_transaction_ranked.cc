@@ -10,6 +10,7 @@
 #include "core/graph/schema_proto.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
+#include "core/txn/client/best_matches.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/element_searcher.h"
 #include "core/txn/client/search_pages.h"
@@ -54,16 +55,13 @@ void SetTerms(const TermSearch& search, v1::TermSearch* out) {
   }
 }
 
-// Each part is an equal share of the slots from the shard's first to its last.
-ShardId PlaceVectorPart(const shard::ShardMap& map, size_t parts_per_shard, uint16_t part,
-                        v1::SlotRange* slots) {
-  const shard::ShardEntry& entry = map.shards()[part / parts_per_shard];
-  const size_t first = entry.slots.front().first.value();
-  const size_t count = entry.slots.back().last.value() + 1 - first;
-  const size_t share = part % parts_per_shard;
-  slots->set_first(static_cast<uint32_t>(first + count * share / parts_per_shard));
-  slots->set_last(static_cast<uint32_t>(first + count * (share + 1) / parts_per_shard - 1));
-  return entry.shard;
+v1::ReadRequest WithRanking(v1::ReadRequest read, const TermSearch::Ranking& ranking) {
+  v1::TermRanking& out = *read.mutable_search()->mutable_terms()->mutable_ranking();
+  out.set_query(ranking.query);
+  out.set_analyzer(ranking.analyzer);
+  out.set_analyzer_version(ranking.analyzer_version);
+  out.set_best(ranking.best);
+  return read;
 }
 
 }  // namespace
@@ -137,12 +135,18 @@ AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
   v1::ReadRequest read = BeginRanked(search.index);
   SetTerms(search, read.mutable_search()->mutable_terms());
   ShardClient& client = manager_.client();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors,
-                              ParseCursor(cursor, client.map().shards().size()));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(PartResults results, co_await AskParts(client, read, cursors));
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> own,
                               co_await WrittenElements(search.index.relationships));
   if (GRAPHDB_MUTANT("rule-X9.own-writes")) own.clear();
+  if (search.ranking.has_value() && !cursor.has_value() && own.empty() &&
+      client.ClusterVersion() >= shard::kLargeQueriesClusterVersion) {
+    auto find = FindBestMatches(client, WithRanking(read, *search.ranking));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(std::optional<PostingsPage> whole, co_await find);
+    if (whole.has_value()) co_return *std::move(whole);
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors,
+                              ParseCursor(cursor, client.map().shards().size()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(PartResults results, co_await AskParts(client, read, cursors));
   PostingsPage page;
   page.next = NextCursor(results);
   for (auto& [part, result] : results) {
@@ -177,8 +181,7 @@ AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch searc
   const size_t shards = client.map().shards().size();
   const size_t per_shard = (kVectorPartsMin() + shards - 1) / shards;
   const PlacePart place = [&client, per_shard](uint16_t part, v1::SearchNodes* request) {
-    return PlaceVectorPart(client.map(), per_shard, part,
-                           request->mutable_vectors()->mutable_slots());
+    return PlaceShare(client.map(), per_shard, part, request->mutable_vectors()->mutable_slots());
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(PartCursors cursors, ParseCursor(cursor, shards * per_shard));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results,

@@ -71,7 +71,7 @@ AsyncOr<ElementPage> DistributedTransaction::FindElements(ElementSearch search,
       co_return co_await FindByKeys(set, std::move(search), std::move(cursor));
     }
   }
-  // Only a definition leads to a search for relationships, and it needs a higher version.
+  // No plan searches for relationships before the shards can.
   if (search.relationships || ShardsCanSearch())
     co_return co_await Searcher().Find(std::move(search), std::move(cursor));
   if (search.ordered) co_return absl::AbortedError("the shards have no indexes yet");

@@ -126,6 +126,7 @@ v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_p
   *request.mutable_filter() = FilterOf(search);
   request.set_ordered(search.ordered);
   request.set_substring(search.substring);
+  if (!search.lacking.empty()) request.set_lacking(search.lacking);
   request.set_limit(static_cast<uint32_t>(
       std::min<size_t>(std::max(search.enough, kPageNodesMin()), options_.page_nodes_max)));
   return read;

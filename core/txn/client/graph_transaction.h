@@ -72,6 +72,7 @@ struct ElementSearch {
   std::string substring = {};
   // Reverses the order of `ordered`. kNotFound at the first page if the shards cannot do that.
   bool descending = false;
+  std::string lacking = {};  // nodes that have this property may be left out
 };
 // Sets `values` and `ranges`. Repeated values are dropped.
 void SetValues(std::vector<graph::ExactValue> values, ElementSearch* search);
@@ -85,11 +86,20 @@ struct ReducedPage {
 struct TermSearch {
   graph::IndexDefinition index;
   std::vector<text::TermPattern> patterns;
+  // If it is set, only so many best matches of the query are needed.
+  struct Ranking {
+    std::string query;
+    std::string analyzer;
+    uint32_t analyzer_version = 0;
+    uint32_t best = 0;
+  };
+  std::optional<Ranking> ranking = {};
 };
 
 struct PostingsPage {
   std::vector<text::Postings> parts;
-  std::optional<std::string> next;  // unset: the search is complete
+  std::optional<std::string> next;                  // unset: the search is complete
+  std::optional<std::vector<text::Hit>> best = {};  // in order; it takes the place of all postings
 };
 
 struct VectorSearch {

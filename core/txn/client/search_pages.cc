@@ -49,6 +49,17 @@ std::optional<std::string> NextCursor(const PartResults& results) {
   return bytes.empty() ? std::nullopt : std::optional(std::move(bytes));
 }
 
+ShardId PlaceShare(const shard::ShardMap& map, size_t parts_per_shard, uint16_t part,
+                   v1::SlotRange* slots) {
+  const shard::ShardEntry& entry = map.shards()[part / parts_per_shard];
+  const size_t first = entry.slots.front().first.value();
+  const size_t count = entry.slots.back().last.value() + 1 - first;
+  const size_t share = part % parts_per_shard;
+  slots->set_first(static_cast<uint32_t>(first + count * share / parts_per_shard));
+  slots->set_last(static_cast<uint32_t>(first + count * (share + 1) / parts_per_shard - 1));
+  return entry.shard;
+}
+
 AsyncOr<PartResults> AskParts(ShardClient& client, const v1::ReadRequest& read, PartCursors cursors,
                               PlacePart place) {
   std::vector<std::pair<ShardId, v1::ShardRequest>> requests;

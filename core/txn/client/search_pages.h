@@ -25,6 +25,10 @@ std::optional<std::string> NextCursor(const PartResults& results);
 // Adapts the request to a part, and returns the part's shard.
 using PlacePart = std::function<ShardId(uint16_t part, v1::SearchNodes* request)>;
 
+// Each part is an equal share of the slots from the shard's first to its last.
+ShardId PlaceShare(const shard::ShardMap& map, size_t parts_per_shard, uint16_t part,
+                   v1::SlotRange* slots);
+
 // `read` has the search. `client` and `read` outlive the task.
 AsyncOr<PartResults> AskParts(ShardClient& client, const v1::ReadRequest& read, PartCursors cursors,
                               PlacePart place = nullptr);

@@ -13,8 +13,8 @@
 
 #include "core/shard/intents.h"
 #include "core/txn/leader/outbox.h"
+#include "core/txn/leader/search_memory.h"
 #include "core/txn/leader/shard_leader.h"
-#include "core/txn/leader/vector_cache.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::txn {
@@ -30,13 +30,14 @@ class LocalReplica {
       : options_(std::move(options)),
         engine_(engine),
         cache_(cache),
-        vectors_(std::make_shared<VectorCache>(options_.vector_cache_bytes)) {}
+        searches_(std::make_shared<SearchMemory>(
+            SearchMemory{{options_.vector_cache_bytes, options_.cache_files}})) {}
 
   const ShardLeaderOptions& options() const { return options_; }
   const env::KvEngine& engine() const { return engine_; }
   storage::AdjacencyCache& cache() { return cache_; }
   // A read on a worker may outlive the replica.
-  const std::shared_ptr<VectorCache>& vectors() { return vectors_; }
+  const std::shared_ptr<SearchMemory>& searches() { return searches_; }
   Outbox& outbox() { return outbox_; }
 
   const shard::ShardStateView& state() const { return state_; }
@@ -60,7 +61,7 @@ class LocalReplica {
   const ShardLeaderOptions options_;
   const env::KvEngine& engine_;
   storage::AdjacencyCache& cache_;
-  const std::shared_ptr<VectorCache> vectors_;
+  const std::shared_ptr<SearchMemory> searches_;
   Outbox outbox_;
   shard::ShardStateView state_;
   LogIndex applied_;

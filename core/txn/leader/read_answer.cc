@@ -108,28 +108,6 @@ v1::ShardResponse ResponseOf(absl::StatusOr<v1::ReadResponse> answer) {
   return response;
 }
 
-// The part of the vector cache that one read uses and may replace.
-class VectorLoan {
- public:
-  VectorLoan(LocalReplica& replica, const shard::StoredRead& read) {
-    if (!read.search.has_value() || !read.search->has_vectors()) return;
-    cache_ = replica.vectors();
-    name_ = shard::VectorPartName(*read.search);
-    part_ = lent_ = cache_->Lend(name_);
-  }
-
-  shard::VectorPartRef* part() { return &part_; }
-  void Return() {
-    if (cache_ != nullptr) cache_->TakeBack(name_, lent_, std::move(part_));
-  }
-
- private:
-  std::shared_ptr<VectorCache> cache_;
-  std::string name_;
-  shard::VectorPartRef lent_;
-  shard::VectorPartRef part_;
-};
-
 // A snapshot with a loan of the engine's dead spans.
 class SnapshotWithSpans final : public env::KvReader {
  public:
@@ -158,9 +136,9 @@ class SnapshotWithSpans final : public env::KvReader {
 
 // Everything that the worker uses.
 struct LargeRead {
-  explicit LargeRead(VectorLoan loan) : vectors(std::move(loan)) {}
+  explicit LargeRead(SearchLoan lent) : loan(std::move(lent)) {}
 
-  VectorLoan vectors;
+  SearchLoan loan;
   shard::StoredRead read;
   shard::ReadOptions options;
   std::unique_ptr<SnapshotWithSpans> snapshot;
@@ -178,21 +156,23 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
                              .run_program = replica.options().run_program,
                              .cache = &replica.cache(),
                              .nodes = replica.options().nodes};
+  SearchLoan loan(replica.searches(), replica.engine(), options.shard, read, ts);
+  options.aids = loan.aids();
+  const auto reply = [&](absl::StatusOr<v1::ReadResponse> answer) {
+    loan.Note(answer);
+    loan.Return(read);
+    replica.outbox().Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
+  };
   if (replica.options().take_snapshot == nullptr) {
-    VectorLoan vectors(replica, read);
-    options.vectors = vectors.part();
-    replica.outbox().Emit(shard_effect::Reply{
-        id, ResponseOf(shard::ReadStored(replica.engine(), read, ts, options))});
-    return vectors.Return();
+    return reply(shard::ReadStored(replica.engine(), read, ts, options));
   }
   if (MayBeSmall(read, ts, options, replica.options().inline_read_steps)) {
     const MeteredReader metered(replica.engine(), replica.options().inline_read_steps);
     absl::StatusOr<v1::ReadResponse> answer = shard::ReadStored(metered, read, ts, options);
-    if (!metered.exhausted())
-      return replica.outbox().Emit(shard_effect::Reply{id, ResponseOf(std::move(answer))});
+    if (!metered.exhausted()) return reply(std::move(answer));
   }
   GRAPHDB_COVER("txn.read_on_worker");
-  const auto large = std::make_shared<LargeRead>(VectorLoan(replica, read));
+  const auto large = std::make_shared<LargeRead>(std::move(loan));
   large->snapshot = std::make_unique<SnapshotWithSpans>(replica);
   large->cache = replica.cache().Lend(read.ranges, ts);
   if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend();
@@ -200,15 +180,17 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
   large->options = std::move(options);
   large->options.cache = large->cache.get();
   large->options.nodes = large->nodes.get();
-  large->options.vectors = large->vectors.part();
+  large->options.aids = large->loan.aids();
   replica.outbox().Emit(shard_effect::ReplyFromWorker{
       id,
       [large, ts] {
-        return ResponseOf(shard::ReadStored(*large->snapshot, large->read, ts, large->options));
+        auto answer = shard::ReadStored(*large->snapshot, large->read, ts, large->options);
+        large->loan.Note(answer);
+        return ResponseOf(std::move(answer));
       },
       [large, &cache = replica.cache(), nodes = replica.options().nodes] {
         cache.TakeBack(*large->cache);
-        large->vectors.Return();
+        large->loan.Return(large->read);
         large->snapshot->ReturnSpans();
         if (nodes != nullptr) nodes->TakeBack(*large->nodes);
       }});

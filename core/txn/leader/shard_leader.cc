@@ -16,11 +16,12 @@ class ShardLeader::Impl {
       : replica(std::move(options), engine, cache) {}
 
   void On(shard_event::BecameLeader& event) {
+    replica.searches()->Clear();
     if (leadership.has_value()) leadership->End();
     leadership.emplace(replica, event.term).Begin();
   }
   void On(shard_event::LostLeadership&) {
-    replica.vectors()->Clear();
+    replica.searches()->Clear();
     if (!leadership.has_value()) return;
     leadership->End();
     last_newest_read = leadership->newest_read();
@@ -62,6 +63,10 @@ void ShardLeader::Step(ShardEvent event, std::vector<ShardEffect>* effects) {
   impl_->replica.outbox().CollectIn(nullptr);
 }
 
+void ShardLeader::OnBatch(const env::KvBatch& batch) {
+  impl_->replica.searches()->lists.OnBatch(batch);
+}
+
 bool ShardLeader::leading() const { return impl_->leadership.has_value(); }
 
 const shard::ShardStateView& ShardLeader::state() const { return impl_->replica.state(); }
@@ -79,7 +84,8 @@ LeaderMemory ShardLeader::memory() const {
   if (!leading()) return memory;
   impl_->leadership->reservations().Describe(&memory);
   memory.queued = impl_->leadership->queued();
-  memory.vectors = impl_->replica.vectors()->Parts();
+  memory.vectors = impl_->replica.searches()->vectors.Parts();
+  memory.lists = &impl_->replica.searches()->lists;
   return memory;
 }
 

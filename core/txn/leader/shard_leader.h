@@ -51,11 +51,17 @@
 #include "proto/client.pb.h"
 #include "proto/shard.pb.h"
 
+namespace graphdb::env {
+class CacheFiles;
+}
+
 namespace graphdb::shard {
 struct VectorPart;
 }
 
 namespace graphdb::txn {
+
+class ShortLists;
 
 struct ShardLeaderOptions {
   ShardId shard;
@@ -98,6 +104,7 @@ struct ShardLeaderOptions {
   std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is
   storage::NodeCache* nodes = nullptr;                            // of the engine; may be null
   size_t vector_cache_bytes = 0;
+  env::CacheFiles* cache_files = nullptr;  // may be null
 };
 
 namespace shard_event {
@@ -202,6 +209,7 @@ struct LeaderMemory {
   uint64_t lease_ticks = 0;
   size_t queued = 0;  // reads and writes
   std::vector<std::pair<std::string, std::shared_ptr<const shard::VectorPart>>> vectors;  // by name
+  const ShortLists* lists = nullptr;
 };
 
 class ShardLeader {
@@ -213,6 +221,8 @@ class ShardLeader {
   ~ShardLeader();
 
   void Step(ShardEvent event, std::vector<ShardEffect>* effects);
+  // The batch of an entry, before it is written.
+  void OnBatch(const env::KvBatch& batch);
 
   bool leading() const;
   const shard::ShardStateView& state() const;  // meaningful while leading

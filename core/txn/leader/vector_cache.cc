@@ -1,5 +1,6 @@
 #include "core/txn/leader/vector_cache.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/threshold.h"
@@ -21,11 +22,18 @@ shard::VectorPartRef VectorCache::Lend(const std::string& name) {
   return entry.part;
 }
 
+size_t VectorCache::RoomFor(const std::string& name) const {
+  size_t room = bytes_max_;
+  for (const auto& [other, entry] : entries_)
+    room -= other == name ? 0 : std::min(room, entry.bytes);
+  return room;
+}
+
 void VectorCache::TakeBack(const std::string& name, const shard::VectorPartRef& lent,
                            shard::VectorPartRef made) {
   const auto own = entries_.find(name);
-  if (made == lent || own == entries_.end() || own->second.part != lent) return;
-  const size_t bytes = made->bytes();
+  if (made == nullptr || made == lent || own == entries_.end() || own->second.part != lent) return;
+  const size_t bytes = made->heap_bytes();
   size_t total = bytes;
   for (const auto& [other, entry] : entries_) total += other == name ? 0 : entry.bytes;
   for (auto it = entries_.begin(); it != entries_.end() && total > bytes_max_;) {
@@ -33,7 +41,8 @@ void VectorCache::TakeBack(const std::string& name, const shard::VectorPartRef& 
     if (is_idle) total -= it->second.bytes;
     it = is_idle ? entries_.erase(it) : std::next(it);
   }
-  if (total > bytes_max_) return;
+  // Concurrent searches may have counted on the same room. The next ones move the excess.
+  if (total > bytes_max_ && files_ == nullptr) return;
   own->second.part = std::move(made);
   own->second.bytes = bytes;
 }

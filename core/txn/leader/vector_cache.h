@@ -1,4 +1,5 @@
-// VectorCache: the codes that the vector searches of one shard's leader keep in memory.
+// VectorCache: the codes that the vector searches of one shard's leader keep. Those that exceed its
+// memory lie in the files of the read cache.
 //
 // Invariant: no result depends on it.
 //
@@ -18,11 +19,15 @@ namespace graphdb::txn {
 
 class VectorCache {
  public:
-  explicit VectorCache(size_t bytes_max) : bytes_max_(bytes_max) {}
+  // `files` may be null.
+  VectorCache(size_t bytes_max, env::CacheFiles* files) : bytes_max_(bytes_max), files_(files) {}
 
+  env::CacheFiles* files() const { return files_; }
+  // The memory that the other parts leave.
+  size_t RoomFor(const std::string& name) const;
   // Null if it has none of that name.
   shard::VectorPartRef Lend(const std::string& name);
-  // Keeps `made` if it fits, and if no other search has replaced `lent` meanwhile.
+  // Keeps `made` if it is not null and fits, and if no other search has replaced `lent` meanwhile.
   void TakeBack(const std::string& name, const shard::VectorPartRef& lent,
                 shard::VectorPartRef made);
 
@@ -40,6 +45,7 @@ class VectorCache {
   };
 
   const size_t bytes_max_;
+  env::CacheFiles* const files_;
   std::map<std::string, Entry> entries_;
   uint64_t uses_ = 0;
   uint64_t schema_revision_ = 0;

@@ -1,5 +1,6 @@
 // The clients of reports_test.py. Each URL is that of one node.
 import assert from 'node:assert/strict';
+import { inspect } from 'node:util';
 import { connect, eventually, fails, run, urls, valueOf } from './application.mjs';
 
 const nodes = urls.map((url) => connect(url));
@@ -7,6 +8,16 @@ const ACCOUNTS = 3000;
 const TOTALS = `MATCH (a:Account)-[:AT]->(b:Branch)
                 RETURN count(*) AS accounts, sum(a.balance) AS total`;
 const RICHEST = 'MATCH (a:Account)-[:AT]->() RETURN a ORDER BY a.balance DESC LIMIT 3';
+const ORDERS = 20000;
+// Each with what its profile shows.
+const NEWEST_ORDER = [
+  ['MATCH (o:Order) RETURN o.number ORDER BY o.number DESC LIMIT 1', /descending/],
+  [`MATCH (o:Order) RETURN min(o.number) + ${ORDERS - 1}`, /IndexScan/],
+  ['MATCH ()-[:LAST]->(o) RETURN o.number', /RelationshipTypeScan/],
+  [`CALL db.index.fulltext.queryNodes('notes', 'order') YIELD node RETURN node.number LIMIT 1`, /Call/],
+  [`MATCH (o:Order) WITH o.note + o.number AS key, collect(o.number) AS numbers
+    RETURN max(numbers[0]) + count(*) - ${ORDERS}`, /on disk/],
+];
 const some = (count) => BigInt(Math.floor(Math.random() * count));
 const operators = (plan) => [plan.operatorType, ...plan.children.flatMap(operators)];
 const isCached = ({ summary }) => operators(summary.profile).some((name) => name.includes('Cached'));
@@ -52,6 +63,47 @@ await run({
     };
     await Promise.all([...nodes.map(write), ...nodes.map(read)]);
     assert.ok(cached > 0);
+  },
+
+  // The orders have consecutive numbers, and the last one alone has a relationship of the type LAST.
+  async createOrders() {
+    const session = nodes[0].session();
+    for (const text of [
+      'CREATE INDEX FOR (o:Order) ON (o.number)',
+      'CREATE FULLTEXT INDEX notes FOR (o:Order) ON EACH [o.note]',
+      `UNWIND range(1, ${ORDERS + 5000}) AS i CALL (i) { CREATE (:Order {number: i, note: 'an old order'}) } IN TRANSACTIONS`,
+      'MATCH (o:Order) WHERE o.number <= 5000 CALL (o) { DELETE o } IN TRANSACTIONS',
+      `MATCH (o:Order {number: ${ORDERS + 5000}}) SET o.note = 'order' CREATE (o)-[:LAST]->(o)`,
+    ]) await session.run(text);
+  },
+
+  // Writers replace the oldest order by a new one, and readers find the newest in several ways.
+  async besideOrders() {
+    await Promise.all(nodes.map(awaitCache));
+    const end = Date.now() + 4000;
+    const write = async (session) => {
+      do {
+        await session.executeWrite(async (tx) => {
+          await tx.run(`MATCH (o)-[last:LAST]->() DELETE last SET o.note = 'an old order'
+                        CREATE (next:Order {number: o.number + 1, note: 'order'})-[:LAST]->(next)`);
+          await tx.run('MATCH (o:Order) WITH o ORDER BY o.number LIMIT 1 DELETE o');
+        });
+      } while (Date.now() < end);
+    };
+    const compare = async (tx) => {
+      const newest = new Set();
+      for (const [text, shown] of NEWEST_ORDER) {
+        const { records, summary } = await tx.run(`PROFILE ${text}`);
+        assert.equal(records.length, 1, text);
+        assert.match(inspect(summary.profile, { depth: null }), shown);
+        newest.add(records[0].get(0));
+      }
+      assert.equal(newest.size, 1);
+    };
+    const read = async (session) => {
+      do await session.executeRead(compare); while (Date.now() < end);
+    };
+    await Promise.all([write, read].flatMap((client) => nodes.map((driver) => client(driver.session()))));
   },
 
   // A transaction that writes after a report conflicts only with a change of what it has read.

@@ -20,6 +20,26 @@ class ReportsTest(DriverTestCase):
             with self.subTest(case=case):
                 self.end(self.begin(DRIVERS[-1], case, *urls[:2]))
 
+    def test_beyond_memory(self):
+        cluster = self.with_bolt(more=lambda _: {
+            "query": {"read_cache": "256KiB", "statement_memory": "4MiB"},
+            "storage": {"node_cache": "0B"}})
+        cluster.start()
+        urls = [f"bolt://{node.bolt}" for node in cluster.nodes]
+        for case in ("create", "createOrders", "besideOrders"):
+            self.end(self.begin(DRIVERS[-1], case, *urls))
+        self.assertIn("MiB on disk", cluster.nodes[0].log())
+        cluster.nodes[2].kill()
+        for node in cluster.nodes[:2]:
+            file = node.home / "data/read-cache"
+            eventually("the cache is saved", file.exists)
+            file.write_bytes(b"damaged" * 100_000)
+        cluster.nodes[0].kill()
+        cluster.nodes[0].start()
+        eventually("two nodes serve", lambda: cluster.cli("exec", "CREATE (:Marker)"))
+        for case in ("besideOrders", "besideWrites"):
+            self.end(self.begin(DRIVERS[-1], case, *urls[:2]))
+
     def test_an_import_is_seen(self):
         folder = self.folder()
         old, new = self.cluster(1), self.cluster(1)
