@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Callable, Iterator
@@ -137,6 +138,10 @@ class Node:
 
     def usage(self) -> tuple[float, float]:
         return usage_of(self.server.pid())
+
+    def metric(self, name: str) -> float:
+        with urllib.request.urlopen(f"http://{self.server.metrics}/metrics") as page:
+            return next(float(line.split()[1]) for line in page if line.startswith(name.encode()))
 
     def create_snapshot(self, file: Path) -> Measurement:
         """The CPU time is that of both programs, and the memory is that of the larger one."""

@@ -8,9 +8,11 @@
 //              A file without such lines is one query.
 //   only       a regular expression for the names of the queries to run
 //   kuzu       the path of a Kuzu database, which is loaded if it does not exist, with `threads`
+//   memory     the bytes of Kuzu's buffer pool, instead of its default
 //   bolt       otherwise, the address of a GraphDB node
 //   beside     "writes": 100 writes a second run beside the queries
 //              "probes": a client measures its writes alone and beside the queries
+//   timeout_ms of one query
 //   seconds    how long each query is repeated
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -24,7 +26,7 @@ const graph = JSON.parse(fs.readFileSync(path.join(job.data, 'graph.json'), 'utf
 const ROUNDS_MIN = 3;
 const ROUNDS_MS_MAX = 10_000;  // after this, one counted round is enough
 const WRITE_PERIOD_MS = 10;
-const TIMEOUT_MS = 300_000;
+const TIMEOUT_MS = job.timeout_ms ?? 300_000;
 const FLOAT_DIGITS = 9;
 
 function readQueries(file) {
@@ -83,7 +85,7 @@ function withOwnTables(text) {
 function openKuzu() {
   const kuzu = require('kuzu');
   const loaded = fs.existsSync(job.kuzu);
-  const database = new kuzu.Database(job.kuzu);
+  const database = new kuzu.Database(job.kuzu, job.memory ?? 0);
   const connection = new kuzu.Connection(database, job.threads);
   if (!loaded) loadKuzu(connection);
   connection.setQueryTimeout(TIMEOUT_MS);

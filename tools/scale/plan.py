@@ -71,6 +71,7 @@ STEPS = [
     Step("constraint", 5.3, "cluster"),
     Step("backup", 4.8, "cluster"),
     Step("replace", 5.0, "cluster"),
+    Step("reports", 5.5, "cluster"),
     Step("check", 4.5, "cluster"),
 ]
 _MAKER = {step.makes: step for step in STEPS if step.makes}

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Callable
 
 import clients
-from checks import check_graph, check_writes
+from checks import check_graph, check_writes, expected_reports
 from database import Database
 from graph import KNOWS_FILE, PEOPLE_FILE
 from meter import CommandFailed, disk_bytes
@@ -293,6 +293,28 @@ def replace(trial: Trial) -> None:
     trial.result["data_mib"] = disk_bytes(cluster.data_folder(-1), []) / MIB
 
 
+def reports(trial: Trial) -> None:
+    """Queries of the whole graph on one node: cold, with its read cache, and after a restart."""
+    cluster = trial.database("cluster")
+    node = cluster.nodes[0]
+    cluster.address = node.client
+    expected = expected_reports(trial.graph)
+    trial.meter.stop(cluster.service(node))
+    (cluster.data_folder(0) / "read-cache").unlink(missing_ok=True)
+    seconds: dict[str, list[float]] = {name: [] for name in expected}
+    trial.result["report_seconds"] = seconds
+    for restart in (False, False, True):
+        if restart:
+            trial.settle()
+            trial.meter.stop(cluster.service(node), signal.SIGKILL)
+        cluster.start()
+        for name, (query, rows) in expected.items():
+            begin = time.monotonic()
+            with trial.timed():
+                expect_equal(query, cluster.rows(query), rows)
+            seconds[name].append(time.monotonic() - begin)
+
+
 def check(trial: Trial) -> None:
     check_graph(trial, trial.database("cluster").start())
 
@@ -301,4 +323,4 @@ ACTIONS: dict[str, Callable[[Trial], None]] = {
     action.__name__.replace("_", "-"): action for action in (
         generate, load, source_constraint, source_index, snapshot, verify, reference_restore,
         restore, start, switch, check_standard, backfill, check_live, cutover, finalize, index,
-        constraint, backup, replace, check)}
+        constraint, backup, replace, reports, check)}
