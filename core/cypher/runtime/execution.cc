@@ -343,11 +343,10 @@ absl::Status ExecutionContext::CheckDangling() const {
 
 absl::Status ExecutionContext::OutOfMemory() const {
   const absl::string_view refusal = spilled.refusal.message();
-  return LimitError(
-      "memory_bytes_max",
-      absl::StrCat("the statement needs more memory than memory_bytes_max = ",
-                   options_.limits.memory_bytes_max, " bytes (query.statement_memory)",
-                   refusal.empty() ? "" : ", and ", refusal));
+  return LimitError("memory_bytes_max",
+                    absl::StrCat("the statement needs more memory than memory_bytes_max = ",
+                                 options_.limits.memory_bytes_max, " bytes",
+                                 refusal.empty() ? "" : ", and ", refusal));
 }
 
 size_t ExecutionContext::MemoryAllowed() const {

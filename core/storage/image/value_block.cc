@@ -57,6 +57,7 @@ void ValueBlock::Set(size_t row, const ValueView& value) {
   kinds_.Set(row, value.kind);
   words_.Set(row, value.word);
   if (value.kind >= ValueKind::kText) {
+    if (arena_.empty()) arena_.Append(0);  // so that an empty text has an address
     words_.Set(row, arena_.size() << kLengthBits | value.bytes.size());
     arena_.AppendAll({value.bytes.data(), value.bytes.size()});
   }
@@ -70,7 +71,7 @@ void ValueBlock::Set(size_t row, const ValueView& value) {
 }
 
 void ValueBlock::Compact() {
-  std::vector<char> arena;
+  std::vector<char> arena(1);
   arena.reserve(arena_.size() - unused_bytes_);
   for (size_t row = 0; row < kinds_.size(); ++row) {
     if (kinds_[row] < ValueKind::kText) continue;
