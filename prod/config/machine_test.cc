@@ -46,9 +46,11 @@ TEST(MachineTest, TheLowestLimitOfAnyAncestorApplies) {
 
 TEST(MachineTest, DefaultsFollowTheMachine) {
   EXPECT_THAT(DefaultResources(kHost),
-              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 16, 1000, 8, 4, true));
+              FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 1024 * kGiB, 512 * kMiB,
+                        1024 * kGiB, 16, 1000, 8, 4, true));
   EXPECT_THAT(DefaultResources({100 * kMiB, 1}),
-              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 2, 1000, 1, 1, false));
+              FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 1024 * kGiB,
+                        512 * kMiB, 1024 * kGiB, 2, 1000, 1, 1, false));
 }
 
 TEST(MachineTest, ThreadsFollowTheConfiguredProcessors) {
@@ -72,16 +74,19 @@ TEST(MachineTest, KeysReplaceTheDefaults) {
       ParseConfig(file +
                       "node.processors: 4\nstorage.block_cache: 1GiB\nstorage.write_buffer: 2MiB\n"
                       "storage.node_cache: 0B\nstorage.compaction_threads: 5\n"
-                      "query: {memory_budget: 32MiB, read_cache: 0B,"
+                      "query: {memory_budget: 32MiB, read_cache: 0B, read_cache_disk: 2GiB,"
+                      " statement_memory: 8MiB, statement_disk: 3GiB,"
                       " worker_threads: 3, slow_threshold: 250ms}",
                   "c.yaml");
   ASSERT_TRUE(config.ok()) << config.status();
-  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 3, 250, 5, 2, true));
+  EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 2 * kGiB, 8 * kMiB,
+                                           3 * kGiB, 3, 250, 5, 2, true));
   for (const std::string line :
        {"storage.block_cache: 1MiB", "storage.write_buffer: 1KiB", "query.memory_budget: 1MiB",
         "query.worker_threads: 0", "query.slow_threshold: 250", "query.slow_threshold: 2h",
         "query.slow_threshold: -1ms", "query.slow_threshold: [1s]", "storage.compaction_threads: 0",
-        "storage.compaction_threads: 65", "node.processors: 0"}) {
+        "storage.compaction_threads: 65", "node.processors: 0", "query.statement_memory: 1MiB",
+        "query.read_cache_disk: 17TiB"}) {
     EXPECT_THAT(std::string(ParseConfig(file + line, "c.yaml").status().message()),
                 HasSubstr(line.substr(0, line.find(':')) + ": got"));
   }

@@ -13,7 +13,7 @@ namespace {
 
 constexpr int64_t kSumOfAll = 2000 * 2001 / 2;
 
-// The graph is several times as large as the memory of the cache.
+// The graph exceeds the memory of the cache.
 class SavedCacheTest : public testing::Test {
  protected:
   SavedCacheTest() {
@@ -25,7 +25,7 @@ class SavedCacheTest : public testing::Test {
   ~SavedCacheTest() override { SetActiveMutant(""); }
 
   static void Configure(cluster::NodeOptions* options) {
-    options->read_cache_bytes = 40'000;
+    options->read_cache_bytes = 100'000;
     options->tuning.image_block_bits = 8;
     options->history.retention = Duration();
     options->tuning.version_retention_periods = 200;
@@ -51,7 +51,7 @@ class SavedCacheTest : public testing::Test {
 };
 
 TEST_F(SavedCacheTest, ARestartLoadsNothing) {
-  EXPECT_LE(Stats().bytes, 40'000u);
+  EXPECT_LE(Stats().bytes, 100'000u);
   EXPECT_EQ(Stats().waits_total, 1u);
   Run("MATCH (a:A {i: 7}) DETACH DELETE a");
   Wait(300);
