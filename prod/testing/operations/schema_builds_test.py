@@ -11,6 +11,8 @@ class SchemaBuildsTest(ClusterTest):
     def test_builds_with_a_node_down_agree_with_the_data(self):
         cluster = self.cluster()
         cluster.start()
+        eventually("the cluster has the version that builds by parts",
+                   lambda: cluster.json("cluster", "status")["cluster_version"] >= 10)
         cluster.cli("exec", f"UNWIND range(1, {NODES}) AS i CREATE (:P {{i: i, g: i % 10}})")
         cluster.cli("exec", f"CREATE (:P:Twin {{i: {NODES - 7}.0}})")
         victim, second, third = cluster.nodes
