@@ -113,5 +113,30 @@ TEST_F(SavedCacheTest, ANearlyFullDiskGetsTheSpaceBack) {
   EXPECT_EQ(Stats().disk_bytes, 0u);
 }
 
+// Slow workers and tiny pages make the load last for several lives of a transaction.
+std::string ProfileAfterSlowLoad() {
+  RunOptions slow;
+  slow.worker_delay_max = Duration::Milliseconds(500);
+  const auto configure = [](cluster::NodeOptions* options) {
+    options->read_cache_bytes = 1 << 20;
+    options->txn_life_periods = 10;
+    options->tuning.read_entries_max = 2;
+  };
+  TestCluster cluster(slow, configure, {.nodes = 1, .shards = 2});
+  cluster.Query("UNWIND range(1, 2000) AS i CREATE (:A {i: i})-[:R]->(:B)");
+  cluster.RunFor(Duration::Seconds(5));
+  v1::ClientRequest request;
+  request.mutable_query()->set_text("PROFILE MATCH (a:A)-[:R]->(:B) RETURN sum(a.i)");
+  request.set_timeout_ms(600'000);
+  return cluster.Call(NodeId(0), request).response.DebugString();
+}
+
+TEST(SlowLoadTest, AStatementUsesTheImageForWhichItHasWaited) {
+  EXPECT_THAT(ProfileAfterSlowLoad(), testing::HasSubstr("CachedExpand"));
+  SetActiveMutant("rule-R2.keeps-journals");
+  EXPECT_THAT(ProfileAfterSlowLoad(), testing::HasSubstr("the shards did not give their changes"));
+  SetActiveMutant("");
+}
+
 }  // namespace
 }  // namespace graphdb::sim

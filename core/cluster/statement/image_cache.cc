@@ -30,7 +30,6 @@ constexpr uint64_t kBytesPerChange = 64;
 constexpr Threshold kSmallGraphElements{"image-small-graph", 1000};
 
 constexpr Duration kUnusedMax = Duration::Seconds(3600);
-constexpr Duration kTrimPeriod = Duration::Seconds(1);
 constexpr Duration kPauseMin = Duration::Seconds(1);
 // A load that did not fit is tried again, because the disk may have more space by then.
 constexpr Duration kTooLargePause = Duration::Seconds(600);
@@ -126,6 +125,8 @@ Task<image::ImageRef> ImageCache::Open(Timestamp ts, Need need, TimeLimit limit,
     if (!Serves(need)) {
       if (!LoadFor(need, halfway) || !loading_.has_value()) break;
       const Instant begun = Now();
+      // The image will have a later timestamp, from which the journals have to lead back.
+      const auto kept = transactions_.KeepJournals(ts);
       Task<bool> load = AwaitFor(scheduler, loading_->waiting.emplace_back(), halfway - begun);
       (void)co_await std::move(load);
       experience->waited = experience->waited.value_or(Duration()) + (Now() - begun);
@@ -165,9 +166,7 @@ bool ImageCache::LoadFor(Need need, Instant until) {
   const uint64_t elements = ElementsFor(need);
   if (!loading_ && Now() >= next_load_ && dropped_.expired() &&
       need.reads + missed_ >= elements / kLoadDivisor) {
-    const uint64_t space =
-        context_.options.read_cache_bytes +
-        (context_.env.cache_files != nullptr ? context_.options.read_cache_disk_bytes : 0);
+    const uint64_t space = context_.options.read_cache_bytes + disk_.budget();
     constexpr char kTooLarge[] =
         "the graph does not fit into query.read_cache and query.read_cache_disk";
     if ((too_large_ == 0 || elements < too_large_) &&
@@ -206,12 +205,12 @@ void ImageCache::NoteFailedLoad(const absl::Status& status, Goal goal, Duration 
 }
 
 Task<absl::Status> ImageCache::Load(Goal goal) {
-  const std::string origin = Origin();
-  if ((newest_ || behind_) && origin_ != origin) Drop(kOtherOrigin);
-  origin_ = origin;
+  const std::string origin = origin_.Name();
+  if ((newest_ || behind_) && loaded_from_ != origin) Drop(kOtherOrigin);
+  loaded_from_ = origin;
   used_at_ = Now();
   if (!newest_ && !behind_ && file_.readable()) {
-    absl::StatusOr<DatedImage> saved = co_await file_.Read(StoreAndHistory());
+    absl::StatusOr<DatedImage> saved = co_await file_.Read(origin_.StoreAndHistory());
     if (saved.ok()) {
       GRAPHDB_COVER("image.restored");
       behind_ = *std::move(saved);
@@ -231,7 +230,7 @@ Task<absl::Status> ImageCache::Load(Goal goal) {
   txn::RunRequest how;
   how.read_only = how.once = true;  // so the shards keep their journals meanwhile
   absl::Status status = (co_await transactions_.Run(how, body)).status();
-  if (origin != Origin()) status.Update(absl::FailedPreconditionError(kOtherOrigin));
+  if (origin != origin_.Name()) status.Update(absl::FailedPreconditionError(kOtherOrigin));
   if (!status.ok() || !loaded.has_value()) {
     Free(&loaded);
     co_return status;
@@ -278,7 +277,7 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
     moved = co_await MoveImage(Source(), *std::move(moved), ts);
   }
   if (!newest_.has_value() || generation != generation_) co_return moved;
-  if (origin_ != Origin()) {
+  if (loaded_from_ != origin_.Name()) {
     Drop(kOtherOrigin);
     co_return absl::FailedPreconditionError(kOtherOrigin);
   }
@@ -301,55 +300,28 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
   co_return moved;
 }
 
-std::string ImageCache::Origin() const {
-  return absl::StrCat(StoreAndHistory(), " ", damage_changes_);
-}
-
-std::string ImageCache::StoreAndHistory() const {
-  return absl::StrCat(context_.identity.cluster_id, " ", context_.identity.store.value(), " ",
-                      context_.host.Meta().history().id());
-}
-
-// The image may have been loaded from a replica before its damage was known.
-void ImageCache::WatchDamage() {
-  std::vector<uint32_t> damaged;
-  for (const v1::MetaMember& member : context_.host.Meta().members()) {
-    const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
-    if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
-  }
-  if (std::exchange(damaged_nodes_, damaged) == damaged && !file_.TakeDamage()) return;
-  ++damage_changes_;
-  Drop(kOtherOrigin);
-}
-
 void ImageCache::WatchFiles() {
-  env::CacheFiles* const files = context_.env.cache_files;
-  if (files == nullptr) return;
+  if (!disk_.exists()) return;
   if (Now() > next_load_ + kTooLargePause) too_large_ = 0;
-  if (next_trim_.has_value() ? Now() >= *next_trim_ : files->mapped_bytes() > 0) {
-    next_trim_ = files->mapped_bytes() > 0 ? std::optional(Now() + kTrimPeriod) : std::nullopt;
-    const uint64_t most = context_.options.read_cache_bytes;
-    const uint64_t room = most - std::min<uint64_t>(FootprintOfImage().memory(), most / 2);
-    (void)env::OnWorker(context_.env.workers, env::Workers::Lane::kBackground, "image.trim",
-                        [files, room] { return files->Trim(room), true; });
-  }
-  if (!newest_ && files->mapped_bytes() + files->saved_bytes() == 0) return;
-  // The cache must never bring the node to the point at which it refuses writes.
-  if (context_.env.disk.FreeBytes() < 2 * context_.options.min_free_bytes) {
-    if (files->saved_bytes() == 0 && FootprintOfImage().mapped > 0) Drop("the disk is nearly full");
+  disk_.Trim([this] { return FootprintOfImage().memory(); });
+  if (!newest_ && disk_.bytes() == 0) return;
+  if (disk_.IsNearlyFull()) {
+    if (disk_.saved_bytes() == 0 && FootprintOfImage().mapped > 0) Drop("the disk is nearly full");
     file_.Discard();
   } else if (newest_.has_value()) {
-    const bool is_trusted = origin_ == Origin() && damaged_nodes_.empty();
-    if (is_trusted) file_.Follow(Source(), *newest_, StoreAndHistory());
+    const bool is_trusted = loaded_from_ == origin_.Name() && !origin_.has_damaged_nodes();
+    if (is_trusted) file_.Follow(*newest_, origin_.StoreAndHistory());
   } else if (!has_tried_file_ && !loading_ && IsEnabled() && file_.readable()) {
-    const auto bytes = static_cast<int64_t>(files->saved_bytes());
+    const auto bytes = static_cast<int64_t>(disk_.saved_bytes());
     BeginLoad(Goal::kSaved, Duration::Microseconds(bytes / kSavedBytesPerMicrosecond));
   }
 }
 
 // The shards keep their journals for about the life of a transaction.
 void ImageCache::Tick() {
-  if (!GRAPHDB_MUTANT("rule-D2.empties-caches")) WatchDamage();
+  if (!GRAPHDB_MUTANT("rule-D2.empties-caches") && origin_.WatchDamage(file_.TakeDamage())) {
+    Drop(kOtherOrigin);
+  }
   WatchFiles();
   if ((newest_ || behind_) && !loading_ && Now() - used_at_ > kUnusedMax) {
     Log(env::LogLevel::kInfo, "the read cache is emptied: no statement has used it recently");
@@ -403,10 +375,9 @@ image::Footprint ImageCache::FootprintOfImage() const {
 }
 
 void ImageCache::AddStats(WorkStats* stats) const {
-  const env::CacheFiles* const files = context_.env.cache_files;
   stats->read_cache = totals_;
   stats->read_cache.bytes = FootprintOfImage().memory();
-  if (files != nullptr) stats->read_cache.disk_bytes = files->mapped_bytes() + files->saved_bytes();
+  stats->read_cache.disk_bytes = disk_.bytes();
 }
 
 }  // namespace graphdb::cluster::statement

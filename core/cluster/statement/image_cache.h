@@ -21,7 +21,9 @@
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/statement/catalog.h"
+#include "core/cluster/statement/image_disk.h"
 #include "core/cluster/statement/image_file.h"
+#include "core/cluster/statement/image_origin.h"
 #include "core/cluster/statement/image_reader.h"
 #include "core/txn/client/transaction_manager.h"
 
@@ -48,7 +50,7 @@ class ImageCache {
   // The arguments outlive it.
   ImageCache(const control::Context& context, txn::TransactionManager& transactions,
              CatalogCache& catalog)
-      : context_(context), transactions_(transactions), catalog_(catalog), file_(context) {}
+      : context_(context), transactions_(transactions), catalog_(catalog) {}
 
   // Null if the statement had better read the shards.
   Task<image::ImageRef> Open(Timestamp ts, Need need, TimeLimit limit, Experience* experience);
@@ -88,10 +90,6 @@ class ImageCache {
   bool IsEnabled() const;
   bool Serves(Need need) const;
   uint64_t ElementsFor(Need need) const;
-  // An image may be used only while this is what it was when the load began.
-  std::string Origin() const;
-  std::string StoreAndHistory() const;
-  void WatchDamage();
   void WatchFiles();
   // Starts a load if statements have read enough for one. Returns whether this one should wait.
   bool LoadFor(Need need, Instant until);
@@ -112,12 +110,14 @@ class ImageCache {
   txn::TransactionManager& transactions_;
   CatalogCache& catalog_;
   ImageListener listener_;  // may be null
-  ImageFile file_;
+  ImageOrigin origin_{context_};
+  ImageDisk disk_{context_};
+  ImageFile file_{context_, transactions_};
 
   // At most one of these two is set. An image that is behind needs CatchUp before it is used.
   std::optional<DatedImage> newest_;
   std::optional<DatedImage> behind_;
-  std::string origin_;  // of either
+  std::string loaded_from_;  // the name of the origin of either
   uint64_t generation_ = 0;
   std::weak_ptr<const image::GraphImage> dropped_;  // statements may still use it
   Instant moved_at_;
@@ -134,11 +134,7 @@ class ImageCache {
   uint64_t too_large_ = 0;  // the elements of a load that did not fit; 0: none
   uint64_t missed_ = 0;     // elements that statements have read from the shards since an image
   LookupMap<std::string, Expectation> expected_;  // by the text of a statement
-  std::optional<Instant> next_trim_;              // unset while the files have no blocks
   ReadCacheStats totals_;
-
-  std::vector<uint32_t> damaged_nodes_;
-  uint64_t damage_changes_ = 0;
 };
 
 }  // namespace graphdb::cluster::statement

@@ -110,7 +110,7 @@ txn::AsyncOr<DatedImage> ImageFile::Decode(std::string origin) {
   co_return dated;
 }
 
-void ImageFile::Follow(ImageSource source, const DatedImage& newest, const std::string& origin) {
+void ImageFile::Follow(const DatedImage& newest, const std::string& origin) {
   const Instant begun = context_.env.clock.Monotonic();
   if (context_.env.cache_files == nullptr || busy_ || begun < next_append_) return;
   const image::Footprint size = newest.image->footprint();
@@ -123,8 +123,7 @@ void ImageFile::Follow(ImageSource source, const DatedImage& newest, const std::
     if (newest.ts <= content_->date.ts) return;
     busy_ = true;
     next_append_ = begun + kAppendPeriod;
-    Spawn(AppendChanges(source, *content_, newest.ts),
-          [this](const absl::Status&) { EndOperation(); });
+    Spawn(AppendChanges(*content_, newest.ts), [this](const absl::Status&) { EndOperation(); });
     return;
   }
   // The columns that were dropped would still be missing when there is space again.
@@ -146,6 +145,7 @@ void ImageFile::Follow(ImageSource source, const DatedImage& newest, const std::
 
 Task<absl::Status> ImageFile::Write(DatedImage newest, std::string origin) {
   content_.reset();
+  const auto kept = transactions_.KeepJournals(newest.ts);  // for the first AppendChanges
   Content content{newest, newest.image->has_relationships, 0,
                   SavedRecords(context_.env.cache_files)};
   std::string title = TitleOfFile(context_, origin);
@@ -172,7 +172,8 @@ Task<absl::Status> ImageFile::Write(DatedImage newest, std::string origin) {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ImageFile::AppendChanges(ImageSource source, Content content, Timestamp ts) {
+Task<absl::Status> ImageFile::AppendChanges(Content content, Timestamp ts) {
+  const ImageSource source{context_, transactions_.client()};
   const absl::StatusOr<Pages> pages = co_await ReadJournals(source, content.date, ts);
   if (!absl::IsUnavailable(pages.status())) content_.reset();
   GRAPHDB_CO_RETURN_IF_ERROR(pages.status());

@@ -14,19 +14,21 @@
 
 #include "core/cluster/statement/image_reader.h"
 #include "core/cluster/statement/saved_records.h"
+#include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::statement {
 
 class ImageFile {
  public:
-  // `context` outlives it.
-  explicit ImageFile(const control::Context& context) : context_(context) {}
+  // The arguments outlive it.
+  ImageFile(const control::Context& context, txn::TransactionManager& transactions)
+      : context_(context), transactions_(transactions) {}
 
   bool readable() const;
   // Requires readable(). A file that cannot be used is discarded.
   txn::AsyncOr<DatedImage> Read(std::string origin);
   // Begins to bring the file up to `newest`, unless that has to wait.
-  void Follow(ImageSource source, const DatedImage& newest, const std::string& origin);
+  void Follow(const DatedImage& newest, const std::string& origin);
   void Discard();
   // Whether an image that was to be saved has had a damaged block, since the last call.
   bool TakeDamage() { return std::exchange(met_damage_, false); }
@@ -41,11 +43,12 @@ class ImageFile {
 
   txn::AsyncOr<DatedImage> Decode(std::string origin);
   Task<absl::Status> Write(DatedImage newest, std::string origin);
-  Task<absl::Status> AppendChanges(ImageSource source, Content content, Timestamp ts);
+  Task<absl::Status> AppendChanges(Content content, Timestamp ts);
   void EndOperation();
   Task<bool> Remove();
 
   const control::Context& context_;
+  txn::TransactionManager& transactions_;
   std::optional<Content> content_;  // unset: it is unknown, or has to be replaced
   bool busy_ = false;
   bool discarded_ = false;  // and not removed yet

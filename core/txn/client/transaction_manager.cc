@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
@@ -81,6 +82,7 @@ struct TransactionManager::Running {
   size_t transactions = 0;
   ConflictQueue queue;
   std::map<uint64_t, Instant> writers;  // when each running attempt began, by its start_ts
+  std::vector<std::weak_ptr<const std::pair<uint64_t, Instant>>> kept;  // likewise, of KeepJournals
   Instant kept_alive;
   Duration commit_time;
 };
@@ -101,20 +103,32 @@ TransactionManager::Usage TransactionManager::usage() const {
   return {running_->transactions, running_->writers.size(), running_->queue.turns()};
 }
 
+std::shared_ptr<const void> TransactionManager::KeepJournals(Timestamp ts) {
+  auto kept = std::make_shared<const std::pair<uint64_t, Instant>>(ts.value(), client_.Now());
+  if (!GRAPHDB_MUTANT("rule-R2.keeps-journals")) running_->kept.push_back(kept);
+  return kept;
+}
+
 // Holding the floors down for the oldest transaction protects the younger ones too.
 void TransactionManager::Tick() {
   const Instant now = client_.Now();
   const Duration period = limits_.life / 4;
-  const auto oldest =
-      std::find_if(running_->writers.begin(), running_->writers.end(),
-                   [&](const auto& writer) { return now - writer.second < limits_.kept_life; });
-  if (oldest == running_->writers.end() || now - oldest->second < period) return;
-  if (now - running_->kept_alive < period) return;
+  uint64_t oldest = UINT64_MAX;
+  bool is_due = false;
+  const auto consider = [&](const std::pair<uint64_t, Instant>& begun) {
+    if (now - begun.second >= limits_.kept_life) return;
+    oldest = std::min(oldest, begun.first);
+    is_due |= now - begun.second >= period;
+  };
+  std::erase_if(running_->kept, [](const auto& kept) { return kept.expired(); });
+  for (const auto& kept : running_->kept) consider(*kept.lock());
+  for (const auto& writer : running_->writers) consider(writer);
+  if (!is_due || now - running_->kept_alive < period) return;
   if (client_.ClusterVersion() < shard::kIndexClusterVersion) return;
   GRAPHDB_COVER("txn.kept_alive");
   running_->kept_alive = now;
   v1::ShardRequest request;
-  request.mutable_keep_alive()->set_start_ts(oldest->first);
+  request.mutable_keep_alive()->set_start_ts(oldest);
   for (const shard::ShardEntry& entry : client_.map().shards()) {
     Spawn(client_.Send(entry.shard, request), [](const absl::StatusOr<v1::ShardResponse>&) {});
   }

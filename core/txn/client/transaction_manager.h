@@ -126,6 +126,9 @@ class TransactionManager {
 
   // Keeps long transactions alive at the shards. Call it every life / 4 while requests run.
   void Tick();
+  // While the result exists, but for at most kept_life, Tick treats `ts` as the start of a running
+  // transaction. The shards then keep its versions and the journals after it.
+  [[nodiscard]] std::shared_ptr<const void> KeepJournals(Timestamp ts);
 
   struct Usage {
     size_t transactions = 0;  // requests between their first attempt and their end

@@ -1,0 +1,29 @@
+#include "core/cluster/statement/image_origin.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::cluster::statement {
+
+std::string ImageOrigin::Name() const {
+  return absl::StrCat(StoreAndHistory(), " ", damage_changes_);
+}
+
+std::string ImageOrigin::StoreAndHistory() const {
+  return absl::StrCat(context_.identity.cluster_id, " ", context_.identity.store.value(), " ",
+                      context_.host.Meta().history().id());
+}
+
+bool ImageOrigin::WatchDamage(bool image_is_damaged) {
+  std::vector<uint32_t> damaged;
+  for (const v1::MetaMember& member : context_.host.Meta().members()) {
+    const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
+    if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
+  }
+  if (std::exchange(damaged_nodes_, damaged) == damaged && !image_is_damaged) return false;
+  ++damage_changes_;
+  return true;
+}
+
+}  // namespace graphdb::cluster::statement

@@ -1,0 +1,35 @@
+// ImageOrigin: names the data from which the read cache is loaded. An image may be used only while
+// the name is what it was when its load began.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/cluster/control/context.h"
+
+namespace graphdb::cluster::statement {
+
+class ImageOrigin {
+ public:
+  // `context` outlives it.
+  explicit ImageOrigin(const control::Context& context) : context_(context) {}
+
+  std::string Name() const;
+  // The part of the name that survives a restart.
+  std::string StoreAndHistory() const;
+  bool has_damaged_nodes() const { return !damaged_nodes_.empty(); }
+
+  // Changes the name and returns true if the image itself is damaged, or if the set of damaged
+  // nodes has changed. The image may have been loaded from a replica before its damage was known.
+  bool WatchDamage(bool image_is_damaged);
+
+ private:
+  const control::Context& context_;
+  std::vector<uint32_t> damaged_nodes_;
+  uint64_t damage_changes_ = 0;
+};
+
+}  // namespace graphdb::cluster::statement
