@@ -67,11 +67,26 @@ class MeteredReader final : public env::KvReader {
   mutable int64_t entries_left_;
 };
 
+// The meter counts only the work of the engine, so a query with patterns or many clauses is large.
+bool MayHaveFewPostings(const v1::TermSearch& search, const shard::Superseded* superseded) {
+  constexpr size_t kQueryBytesMax = 128;
+  const auto is_plain = [](const v1::TermSearch::Pattern& pattern) {
+    return pattern.regex().empty() && pattern.similar_to().empty();
+  };
+  return search.has_ranking() && !search.ranking().has_slots() &&
+         search.ranking().query().size() <= kQueryBytesMax &&
+         std::all_of(search.patterns().begin(), search.patterns().end(), is_plain) &&
+         superseded != nullptr && superseded->complete();
+}
+
 bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
                 uint32_t steps_max) {
-  if (read.search.has_value() &&
-      (!read.search->program().empty() || read.search->has_terms() || read.search->has_vectors())) {
+  if (read.search.has_value() && (!read.search->program().empty() || read.search->has_vectors())) {
     return false;
+  }
+  if (read.search.has_value() && read.search->has_terms()) {
+    return read.search->from().empty() &&
+           MayHaveFewPostings(read.search->terms(), options.aids->superseded.get());
   }
   if (read.search.has_value() && read.search->has_constraint()) return false;
   if (read.for_copy && !read.ranges.empty()) return false;
