@@ -570,6 +570,10 @@ MemoryView Node::memory() const {
           .turns = usage.turns};
 }
 
+void Node::SetStatementListener(StatementListener listener) {
+  impl_->gateway().SetStatementListener(std::move(listener));
+}
+
 void Node::SetImageListener(ImageListener listener) {
   impl_->gateway().SetImageListener(std::move(listener));
 }

@@ -31,6 +31,7 @@
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
+#include "core/cluster/api/statement_listener.h"
 #include "core/env/env.h"
 #include "proto/client.pb.h"
 
@@ -80,6 +81,7 @@ class Node {
   WorkStats work() const;
   MemoryView memory() const;
   void SetImageListener(ImageListener listener);
+  void SetStatementListener(StatementListener listener);
   // As this node's replica of the meta group has it.
   v1::BackupStatus backup() const;
   // What this node has checked and found.

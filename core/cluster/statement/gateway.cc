@@ -109,6 +109,10 @@ void Gateway::SetImageListener(ImageListener listener) {
   images_->SetListener(std::move(listener));
 }
 
+void Gateway::SetStatementListener(StatementListener listener) {
+  statement_listener_ = std::move(listener);
+}
+
 WorkStats Gateway::work() const {
   WorkStats stats = registry_->Stats();
   const txn::ContentionStats& contention = transactions_.contention();
@@ -249,12 +253,18 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
       hooks.server = std::make_unique<cypher::ServerInfo>(
           statement::DescribeServer(*cluster_, std::move(user)));
     }
+    if (admitted.has_transaction()) {
+      hooks.transaction_unix_ms = open_->BegunUnixMs(admitted.transaction());
+    }
+    if (statement_listener_) {
+      statement_listener_(admitted.query(),
+                          {hooks.random, hooks.unix_ms, hooks.transaction_unix_ms});
+    }
     if (!admitted.has_transaction()) {
       return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
                       std::move(hooks));
     }
     v1::TransactionRef ref = admitted.transaction();
-    hooks.transaction_unix_ms = open_->BegunUnixMs(ref);
     const uint64_t shape = txn::ShapeOf(admitted.query().text());
     auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
                  hooks = std::move(hooks)](statement::TransactionSteps& steps) mutable {

@@ -19,6 +19,7 @@
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
+#include "core/cluster/api/statement_listener.h"
 #include "core/cypher/api/plan_cache.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/env/env.h"
@@ -69,6 +70,7 @@ class Gateway {
   WorkStats work() const;
   // Requires Attach.
   void SetImageListener(ImageListener listener);
+  void SetStatementListener(StatementListener listener);
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:
@@ -93,6 +95,7 @@ class Gateway {
   std::unique_ptr<statement::CatalogCache> catalog_;
   std::unique_ptr<statement::ImageCache> images_;
   uint64_t statements_ = 0;
+  StatementListener statement_listener_;  // may be null
 };
 
 }  // namespace graphdb::cluster

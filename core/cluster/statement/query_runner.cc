@@ -113,7 +113,7 @@ class QueryRun {
   txn::AsyncOr<txn::RunOutcome> RunStep();
   Task<absl::Status> AttemptStep(txn::GraphTransaction& transaction);
   // `random` is as it was before the step.
-  void RecordStep(Random random);
+  void RecordStep();
   static txn::AsyncOr<std::string> Replay(std::unique_ptr<QueryRun> run,
                                           txn::GraphTransaction& transaction);
   cypher::ExecuteOptions Options();
@@ -131,6 +131,7 @@ class QueryRun {
   statement::Statement& statement_;
   const std::shared_ptr<const cypher::Plan> plan_;
   QueryHooks hooks_;
+  const Random first_random_ = hooks_.random;  // with which each execution begins
   statement::ResultStream results_;
   statement::WorkerSpillSpace spill_{statement_};
   cypher::DatumMap parameters_;
@@ -331,6 +332,8 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
                                       std::move(after_reads));
   const auto schema = statement::Adapt(statement_, hooks_.schema.get());
   const auto transactions = statement::Adapt(statement_, hooks_.transactions.get());
+  // Batches draw their sessions from it, and must never get the same one again.
+  if (!batches_.has_value()) hooks_.random = first_random_;
   cypher::ExecuteOptions options = Options();
   if (on_image) options.image = choice->image();
   options.schema = schema.get();
@@ -393,20 +396,16 @@ txn::AsyncOr<txn::RunOutcome> QueryRun::RunStep() {
     hooks_.images = nullptr;  // it has to know what it reads
     held_bytes_max_ = kHeldBacklogs * hooks_.tuning.result_backlog_bytes;
   }
-  const Random random = hooks_.random;
   txn::InteractiveStep step;
-  step.run = [this, &random](txn::GraphTransaction& transaction) {
-    hooks_.random = random;
-    return AttemptStep(transaction);
-  };
+  step.run = [this](txn::GraphTransaction& transaction) { return AttemptStep(transaction); };
   step.may_repeat = [this] { return !results_.sent_any() && !plan_->is_system(); };
   const absl::Status status = co_await steps.Run(std::move(step));
   GRAPHDB_CO_RETURN_IF_ERROR(discarded_ ? statement_.stopped() : status);
-  RecordStep(random);
+  RecordStep();
   co_return txn::RunOutcome();
 }
 
-void QueryRun::RecordStep(Random random) {
+void QueryRun::RecordStep() {
   statement::TransactionSteps& steps = *hooks_.open;
   const bool repeatable = !discarded_ && !results_.sent_any() && !plan_->is_system() &&
                           !plan_->reads_files() && !plan_->profile() && !plan_->explain() &&
@@ -414,9 +413,10 @@ void QueryRun::RecordStep(Random random) {
   if (!repeatable || !steps.HasRoomFor(request_bytes_ + results_.buffered_bytes())) {
     return steps.ForbidReplay();
   }
-  auto again = [plan = plan_, parameters = std::move(parameters_), manager = manager_, random,
-                &tuning = hooks_.tuning, unix_ms = hooks_.unix_ms, began = hooks_.began,
-                transaction_unix_ms = hooks_.transaction_unix_ms, catalog = hooks_.catalog,
+  auto again = [plan = plan_, parameters = std::move(parameters_), manager = manager_,
+                random = first_random_, &tuning = hooks_.tuning, unix_ms = hooks_.unix_ms,
+                began = hooks_.began, transaction_unix_ms = hooks_.transaction_unix_ms,
+                catalog = hooks_.catalog,
                 &steps](statement::Statement& host, txn::GraphTransaction& transaction) {
     QueryHooks hooks{random, tuning, {}, {}};
     hooks.unix_ms = unix_ms;
