@@ -3,7 +3,7 @@
 namespace graphdb::sim {
 
 Deployment::Setup ServerSetup(Side side, RunOptions options, RemoteNetwork* network,
-                              const ConfigEdit& edit) {
+                              int64_t clock_unix_ms, const ConfigEdit& edit) {
   const cluster::NodeOptions server;
   NodeKnobs& knobs = options.knobs;
   knobs.log_segment_bytes = server.log_segment_bytes;
@@ -30,6 +30,8 @@ Deployment::Setup ServerSetup(Side side, RunOptions options, RemoteNetwork* netw
   });
   return {options, [=](const ProgramOptions& program, env::Env& env) {
             env.remote = &network->RemoteOf(Host::Node(side, program.self.value()));
+            const int64_t now = clock_unix_ms + network->deployment().now().milliseconds();
+            static_cast<SimClock&>(env.clock).StepWall(now - env.clock.WallUnixMilliseconds());
             return nodes(program, env);
           }};
 }

@@ -10,7 +10,8 @@
 namespace graphdb::sim {
 
 // `network` is not used until a node starts. `edit` has the last word on each node's config.
+// `clock_unix_ms` is the time at the start of the run.
 Deployment::Setup ServerSetup(Side side, RunOptions options, RemoteNetwork* network,
-                              const ConfigEdit& edit = nullptr);
+                              int64_t clock_unix_ms, const ConfigEdit& edit = nullptr);
 
 }  // namespace graphdb::sim

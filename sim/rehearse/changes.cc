@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/migrate/transfer/comparison.h"
+#include "sim/rehearse/faults.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
@@ -52,6 +53,7 @@ class Procedure {
   }
   bool Announce(const std::string& step) {
     site_.NoteStep(step);
+    ScheduleFaultInStep(site_, ++steps_);
     return true;
   }
 
@@ -137,7 +139,7 @@ class Procedure {
       const auto answer = site_.terminals().Command(action, number);
       if (!answer.has_value() || answer->error().code() == 0) return answer.has_value();
       if (std::exchange(refusal, answer->error().message()) != answer->error().message()) {
-        Announce(absl::StrCat("migrate ", command, " is refused and repeated: ", refusal));
+        site_.NoteStep(absl::StrCat("migrate ", command, " is refused and repeated: ", refusal));
       }
       Wait();
       return false;
@@ -230,6 +232,7 @@ class Procedure {
   World& cluster_;
   Clients& clients_;
   Random random_;
+  uint32_t steps_ = 0;
   std::string file_;  // the newest snapshot or delta
   std::string file_id_;
 };

@@ -5,63 +5,29 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/graph/proto_convert.h"
-#include "sim/rehearse/model_graph.h"
+#include "sim/rehearse/value_text.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
 
 // It runs the setup and the invariants. The clients below it run the load.
 constexpr uint32_t kInspector = kFirstTerminal - 1;
-constexpr uint32_t kBurstRequests = 4;
 constexpr Duration kBurstPeriod = Duration::Milliseconds(100);
 constexpr Duration kBurstSpread = Duration::Milliseconds(5);
 // Not a multiple of kBurstPeriod, so that invariants run at every stage of a burst.
 constexpr Duration kInvariantPeriod = Duration::Milliseconds(201);
 constexpr Duration kAttemptTimeout = Duration::Seconds(3);
 constexpr Duration kSetUpTimeout = Duration::Seconds(50);
-constexpr Duration kRequestPatience = Duration::Seconds(10);
-constexpr int kRowsShown = 3;
 
-Call CallOf(const std::string& text) {
-  Call call;
-  call.request.mutable_query()->set_text(text);
-  return call;
-}
-
-Call CallOf(const Statement& statement, Random random = Random(0), uint64_t unique = 0) {
-  Call call = CallOf(statement.text);
-  call.statement = &statement;
-  for (const auto& [name, generator] : statement.parameters) {
-    v1::MapEntry* const entry = call.request.mutable_query()->mutable_parameters()->add_entries();
+std::string Summary(const Job& job) {
+  v1::MapValue shown = job.steps->front().query.parameters();
+  for (const auto& [name, value] : job.values) {
+    v1::MapEntry* const entry = shown.add_entries();
     entry->set_key(name);
-    *entry->mutable_value() = generator.Draw(random, unique);
+    *entry->mutable_value() = value;
   }
-  return call;
-}
-
-std::string Summary(const Call& call) {
-  if (call.statement == nullptr) return call.request.query().text();
-  if (call.statement->parameters.empty()) return call.statement->name;
-  return absl::StrCat(call.statement->name, " ", MapText(call.request.query().parameters()));
-}
-
-std::string ErrorName(const v1::ErrorInfo& error) {
-  if (error.reason() != v1::REASON_NONE) return v1::ErrorReason_Name(error.reason());
-  return absl::StatusCodeToString(static_cast<absl::StatusCode>(error.code()));
-}
-
-// The position and the excerpt of a Cypher error refer to the statement and not to the file.
-std::string CauseOf(const v1::ErrorInfo& error) {
-  const std::string line = error.message().substr(0, error.message().find('\n'));
-  const size_t colon = line.find(": ");
-  return line.starts_with("line ") && colon != std::string::npos ? line.substr(colon + 2) : line;
-}
-
-bool IsCausedByStatement(v1::ErrorReason reason) {
-  return reason == v1::SYNTAX || reason == v1::SEMANTIC || reason == v1::CONSTRAINT ||
-         reason == v1::LIMIT || reason == v1::NO_SUCH_ELEMENT;
+  return job.statement->name + (shown.entries().empty() ? "" : " " + MapText(shown));
 }
 
 }  // namespace
@@ -72,18 +38,22 @@ Duration DuringNextBurst(Duration elapsed, Random& random) {
 }
 
 std::string Call::Describe() const {
-  if (number != 0) return absl::StrCat("request ", number, " (", Summary(*this), ")");
-  return statement == nullptr ? Summary(*this) : "the statement at " + statement->place;
+  if (number != 0) return absl::StrCat("request ", number, " (", Summary(job), ")");
+  return "the statement at " + job.statement->place;
 }
 
 Clients::Clients(Site& site, const System& system)
-    : site_(site), deployment_(site.deployment()), system_(system), statements_(system.statements) {
+    : site_(site),
+      deployment_(site.deployment()),
+      system_(system),
+      workload_(system, deployment_.seed()) {
+  World& world = deployment_.outside();
   for (uint32_t n = 0; n <= kInspector; ++n) {
-    sessions_.emplace_back(deployment_.outside(), n, Random(n), counters_);
+    const bool is_driver = system.client == ClientKind::kBolt && n != kInspector;
+    clients_.push_back({is_driver
+                            ? MakeBoltConnector(world, n, [&site] { return site.LosesCommits(); })
+                            : MakeLibraryConnector(world, n)});
   }
-  uint64_t sum = 0;
-  for (const Statement& one : statements_)
-    weight_sums_.push_back(sum += one.setup ? 0 : one.weight);
 }
 
 void Clients::ConnectTo(Side side) {
@@ -93,16 +63,16 @@ void Clients::ConnectTo(Side side) {
 }
 
 bool Clients::SetUp() {
-  for (Statement& statement : statements_) {
-    if (!statement.setup) continue;
+  for (Statement& statement : workload_.statements()) {
+    if (statement.when != When::kSetUp) continue;
     if (!FillGenerators(statement)) return false;
-    const uint64_t unique = kRequestsMax + 1 + calls_.size();
-    const Random random(StreamSeed(deployment_.seed(), "rehearse.request", unique));
-    if (Require(CallOf(statement, random, unique), statement.place) == nullptr) return false;
+    if (Require(workload_.Draw(statement, kRequestsMax + 1 + calls_.size())) == nullptr)
+      return false;
   }
-  if (Require(CallOf("CALL db.awaitIndexes()"), "building the indexes") == nullptr) return false;
-  for (Statement& statement : statements_) {
-    if (!statement.setup && statement.weight > 0 && !FillGenerators(statement)) return false;
+  if (Require("CALL db.awaitIndexes()", "building the indexes") == nullptr) return false;
+  for (Statement& statement : workload_.statements()) {
+    if (statement.when != When::kSetUp && statement.weight > 0 && !FillGenerators(statement))
+      return false;
   }
   return CheckInvariants();
 }
@@ -111,7 +81,7 @@ bool Clients::FillGenerators(Statement& statement) {
   for (auto& [name, generator] : statement.parameters) {
     if (generator.kind != Generator::Kind::kQuery) continue;
     const std::string place = absl::StrCat(generator.place, ": @param ", name);
-    const v1::QueryRows* const rows = Require(CallOf(generator.query), place);
+    const v1::QueryRows* const rows = Require(generator.query, place);
     if (rows == nullptr) return false;
     if (rows->rows().empty())
       return deployment_.Fail("input", place + ": the query returns no rows");
@@ -129,28 +99,35 @@ bool Clients::FillGenerators(Statement& statement) {
   return true;
 }
 
-const v1::QueryRows* Clients::Require(Call call, const std::string& place) {
-  Begin(kInspector, std::move(call));
+const v1::QueryRows* Clients::Require(const std::string& text, const std::string& place) {
+  Statement& statement = own_statements_.emplace_back();
+  statement.steps.emplace_back().query.set_text(text);
+  statement.place = place;
+  statement.when = When::kSetUp;
+  return Require({&statement, &statement.steps});
+}
+
+const v1::QueryRows* Clients::Require(const Job& job) {
+  Begin(kInspector, {job});
   if (!deployment_.Until("the answer to a statement",
-                         [&] { return !sessions_[kInspector].busy(); })) {
+                         [&] { return clients_[kInspector].calls.empty(); })) {
     return nullptr;
   }
-  const v1::ClientResponse& response = site_.history().at(calls_.size() - 1).response;
-  if (response.error().code() == 0) return &response.rows();
-  const std::string message = absl::StrCat(place, ": ", CauseOf(response.error()));
+  const AttemptResult& result = calls_.back().result;
+  if (result.outcome == Outcome::kOk) return &calls_.back().rows.back();
+  const std::string message = absl::StrCat(job.statement->place, ": ", result.message);
   if (phase_ == Phase::kSetUp) {
     deployment_.Fail("input", message);
   } else {
-    deployment_.Fail(
-        Violation{IsCausedByStatement(response.error().reason()) ? "invariant" : "liveness",
-                  message, WithValues("OK", CauseOf(response.error()))});
+    deployment_.Fail(Violation{result.caused_by_statement ? "invariant" : "liveness", message,
+                               WithValues("OK", result.message)});
   }
   return nullptr;
 }
 
 bool Clients::CheckInvariants() {
   return absl::c_all_of(system_.invariants, [this](const Statement& invariant) {
-    const v1::QueryRows* const rows = Require(CallOf(invariant), invariant.place);
+    const v1::QueryRows* const rows = Require({&invariant, &invariant.steps});
     return rows != nullptr && CheckNoRows(invariant, *rows);
   });
 }
@@ -158,16 +135,8 @@ bool Clients::CheckInvariants() {
 // The first line of the message identifies the invariant, which the shrinker relies on.
 bool Clients::CheckNoRows(const Statement& invariant, const v1::QueryRows& rows) {
   if (rows.rows().empty()) return true;
-  std::string table = absl::StrCat("\n    ", absl::StrJoin(rows.columns(), " | "));
-  for (int i = 0; i < std::min(rows.rows_size(), kRowsShown); ++i) {
-    absl::StrAppend(&table, "\n    ", RowText(rows.rows(i)));
-  }
-  if (rows.rows_size() > kRowsShown) {
-    absl::StrAppend(&table, "\n    and ", rows.rows_size() - kRowsShown, " more");
-  }
-  const bool named = !invariant.place.ends_with(": " + invariant.name);
-  const std::string what = absl::StrCat(
-      invariant.place, ": ", named ? "'" + invariant.name + "'" : "the invariant", " returns rows");
+  const std::string table = FirstRowsText(rows);
+  const std::string what = BrokenInvariantText(invariant);
   if (phase_ == Phase::kSetUp)
     return deployment_.Fail("input", what + " before the load begins" + table);
   return deployment_.Fail(
@@ -184,7 +153,7 @@ bool Clients::StopLoad() {
   phase_ = Phase::kStopped;
   site_.timeline().push_back({.kind = Entry::Kind::kLoadEnd, .at = site_.elapsed()});
   return deployment_.Poll("the clients' last answers", [this] {
-    return absl::c_none_of(sessions_, [](const Session& session) { return session.busy(); });
+    return absl::c_all_of(clients_, [](const Client& client) { return client.calls.empty(); });
   });
 }
 
@@ -194,96 +163,132 @@ void Clients::ScheduleBurst(uint32_t first_number) {
   for (uint32_t number = first_number; number < end; ++number) {
     Random random(StreamSeed(deployment_.seed(), "rehearse.request", number));
     const Duration delay = random.UniformDuration(kBurstSpread);
-    deployment_.After(delay, "rehearse.request",
-                      [this, number, random] { SendRequest(number, random); });
+    deployment_.After(delay, "rehearse.request", [this, number] { SendRequest(number); });
   }
   deployment_.After(kBurstPeriod, "rehearse.burst", [this, end] { ScheduleBurst(end); });
 }
 
-// A request is skipped if every client is waiting.
-void Clients::SendRequest(uint32_t number, Random random) {
+// A request is skipped if every client is waiting, unless it is the only one of its statement.
+void Clients::SendRequest(uint32_t number) {
   if (phase_ != Phase::kLoad || !Selects(site_.run().requests, number)) return;
-  uint32_t client = 0;
-  while (client < kInspector && sessions_[client].busy()) ++client;
-  if (client == kInspector) return;
-  const auto index = static_cast<uint32_t>(
-      absl::c_upper_bound(weight_sums_, random.Below(weight_sums_.back())) - weight_sums_.begin());
-  Call call = CallOf(statements_[index], random, number);
-  call.number = number;
-  call.entry = site_.timeline().size();
-  site_.timeline().push_back({.kind = Entry::Kind::kRequest,
-                              .number = number,
-                              .at = site_.elapsed(),
-                              .text = Summary(call),
-                              .statement = index,
-                              .writes = call.statement->writes});
-  Begin(client, std::move(call));
+  Job job = workload_.Request(number);
+  for (uint32_t client = 0; client < kInspector; ++client) {
+    if (clients_[client].calls.empty()) return BeginRequest(client, number, std::move(job));
+  }
+  if (job.statement->when != When::kOnce) return;
+  deployment_.After(kBurstPeriod / 2, "rehearse.request", [this, number] { SendRequest(number); });
 }
 
 void Clients::PollInvariants() {
   if (phase_ != Phase::kLoad) return;
-  if (!sessions_[kInspector].busy()) {
-    Begin(kInspector, CallOf(system_.invariants[invariants_polled_++ % system_.invariants.size()]));
+  if (clients_[kInspector].calls.empty()) {
+    const Statement& invariant =
+        system_.invariants[invariants_polled_++ % system_.invariants.size()];
+    Begin(kInspector, {{&invariant, &invariant.steps}});
   }
   deployment_.After(kInvariantPeriod, "rehearse.invariant", [this] { PollInvariants(); });
 }
 
-void Clients::Begin(uint32_t client, Call call) {
-  const bool writes = call.statement != nullptr && call.statement->writes;
+void Clients::BeginRequest(uint32_t client, uint32_t number, Job job) {
+  site_.timeline().push_back({.kind = Entry::Kind::kRequest,
+                              .number = number,
+                              .at = site_.elapsed(),
+                              .text = Summary(job),
+                              .statement = workload_.IndexOf(job),
+                              .writes = job.statement->writes && !job.statement->is_command});
+  Begin(client, {std::move(job), number, site_.timeline().size() - 1});
+}
+
+void Clients::Begin(uint32_t client, Call planned) {
+  clients_[client].calls.push_back(calls_.size());
+  Call& call = calls_.emplace_back(std::move(planned));
   call.side = side_;
-  PlannedOp op;
-  op.write = writes;
-  op.query = call.request.query();
-  op.query.set_read_only(!writes);
-  SessionPolicy policy{.attempts_max = 0,
-                       .timeout = phase_ == Phase::kLoad ? kAttemptTimeout : kSetUpTimeout,
-                       .like_library = true,
-                       .gives_up_after = kRequestPatience};
-  policy.on_error = [this, number = call.number](const v1::ClientResponse& response, bool repeats) {
-    if (number == 0 || !repeats) return;
-    site_.timeline().push_back({.kind = Entry::Kind::kRetry,
-                                .number = number,
-                                .at = site_.elapsed(),
-                                .error = ErrorName(response.error())});
+  call.values = call.job.values;
+  const Statement& statement = *call.job.statement;
+  const bool is_managed = system_.client == ClientKind::kBolt && client != kInspector &&
+                          !statement.is_command && system_.recorded.empty();
+  Attempt attempt{.statements = call.job.steps->size(),
+                  .writes = statement.writes,
+                  .in_transaction = statement.in_transaction || is_managed,
+                  .timeout = phase_ == Phase::kLoad ? kAttemptTimeout : kSetUpTimeout};
+  attempt.next = [this, &call] {
+    auto query = workload_.QueryOf(call.job, call.queries.size(), call.values);
+    if (query.has_value()) {
+      site_.executions().Mark(&*query);
+      call.queries.push_back(*query);
+    }
+    return query;
   };
-  Session& session = sessions_[client];
-  session.rng() = Random(StreamSeed(deployment_.seed(), "rehearse.call",
-                                    call.number != 0 ? call.number : invariants_polled_));
-  session.ConnectTo(Gateways(site_.network(), hosts_));
-  session.Run(op, policy, [this, index = calls_.size()](const OpOutcome& outcome) {
-    Finish(index, outcome.outcome, ResponseOf(outcome));
-  });
-  call.request = session.request();
+  attempt.on_rows = [&call](v1::QueryRows rows) {
+    PassOn(call.rows.emplace_back(std::move(rows)), &call.values);
+  };
+  attempt.on_retry = [this, &call](const std::string& error) { NoteRetry(call, error); };
+  attempt.done = std::bind_front(&Clients::Finish, this, client);
+  const Random random(StreamSeed(
+      deployment_.seed(), "rehearse.call",
+      (call.number != 0 ? call.number : invariants_polled_) << 8 | clients_[client].calls.size()));
+  const Connector::Identity identity = clients_[client].connector->Start(
+      Gateways(site_.network(), hosts_), random, std::move(attempt));
   LiveHistory::Request request;
   request.client = client;
-  request.write = writes;
-  request.session = call.request.session();
-  request.sequence = call.request.sequence();
+  request.write = statement.writes;
+  request.session = identity.session;
+  request.sequence = identity.sequence;
   request.statement = true;
   request.invoked = deployment_.now();
   site_.history().Begin(std::move(request));
-  calls_.push_back(std::move(call));
 }
 
-void Clients::Finish(size_t index, Outcome outcome, v1::ClientResponse response) {
-  const Call& call = calls_[index];
-  const v1::ErrorInfo& error = response.error();
-  if (call.number != 0) {
-    Entry& entry = site_.timeline()[call.entry];
-    entry.answered = true;
-    entry.completed = site_.elapsed();
-    if (outcome == Outcome::kOk) {
-      entry.effective = entry.writes ? !site_.history().at(index).commits.empty()
-                                     : !response.rows().rows().empty();
-    } else {
-      entry.error = outcome == Outcome::kInfo ? "OUTCOME_UNKNOWN" : ErrorName(error);
-      entry.message = CauseOf(error);
-      entry.unavailable = !IsCausedByStatement(error.reason());
-    }
-  } else if (phase_ != Phase::kSetUp && outcome == Outcome::kOk) {
-    CheckNoRows(*call.statement, response.rows());
+void Clients::NoteRetry(const Call& call, const std::string& error) {
+  if (call.number == 0) return;
+  site_.timeline().push_back(
+      {.kind = Entry::Kind::kRetry, .number = call.number, .at = site_.elapsed(), .error = error});
+}
+
+void Clients::Finish(uint32_t client, AttemptResult result) {
+  std::vector<size_t>& attempts = clients_[client].calls;
+  Call& call = calls_[attempts.back()];
+  call.result = std::move(result);
+  site_.history().End(attempts.back(), deployment_.now(), call.result.outcome, {});
+  const Duration spent = deployment_.now() - site_.history().at(attempts[0]).invoked;
+  const std::optional<Duration> pause =
+      clients_[client].connector->Backoff(static_cast<uint32_t>(attempts.size()), spent);
+  if (call.result.may_repeat && pause.has_value()) {
+    NoteRetry(call, call.result.error);
+    return deployment_.After(*pause, "rehearse.retry", [this, client, &call] {
+      Begin(client, {call.job, call.number, call.entry});
+    });
   }
-  site_.history().End(index, deployment_.now(), outcome, std::move(response));
+  if (call.number != 0) NoteAnswer(attempts);
+  attempts.clear();
+  const bool completed =
+      call.result.outcome == Outcome::kOk && call.rows.size() == call.job.steps->size();
+  if (!completed || phase_ == Phase::kSetUp) return;
+  if (call.number == 0) {
+    CheckNoRows(*call.job.statement, call.rows[0]);
+  } else if (auto next = workload_.Following(call.job, call.number, call.values)) {
+    BeginRequest(client, call.number, *std::move(next));
+  }
+}
+
+void Clients::NoteAnswer(const std::vector<size_t>& attempts) {
+  const Call& call = calls_[attempts.back()];
+  Entry& entry = site_.timeline()[call.entry];
+  entry.answered = true;
+  entry.completed = site_.elapsed();
+  entry.error = call.result.error;
+  entry.message = call.result.message;
+  for (const size_t attempt : attempts) entry.commits += site_.history().at(attempt).commits.size();
+  if (call.result.outcome != Outcome::kOk) {
+    entry.unavailable = !call.result.caused_by_statement;
+    return;
+  }
+  entry.effective = entry.writes
+                        ? entry.commits > 0
+                        : call.job.statement->is_command || !call.rows.back().rows().empty();
+  if (call.rows.size() < call.job.steps->size()) {
+    entry.obstacle = "it was rolled back, because a statement returned no row";
+  }
 }
 
 }  // namespace graphdb::sim::rehearse

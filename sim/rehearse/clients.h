@@ -1,6 +1,6 @@
-// Clients: the application of a rehearsal. It sends the user's statements in small bursts, so that
-// they conflict, and repeats them with the retry policy of the client library. One more client
-// polls the invariants.
+// Clients: the application of a rehearsal. It sends the user's transactions in small bursts, so
+// that they conflict, and repeats them as its kind of client would. One more client polls the
+// invariants.
 //
 // Invariants:
 //   1. Call i is request i of the site's history.
@@ -11,27 +11,32 @@
 
 #include <cstdint>
 #include <deque>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "sim/client/session.h"
+#include "sim/rehearse/connector.h"
 #include "sim/rehearse/site.h"
+#include "sim/rehearse/workload.h"
 
 namespace graphdb::sim::rehearse {
 
 // A random time after `elapsed` at which the requests of a burst are probably under way.
 Duration DuringNextBurst(Duration elapsed, Random& random);
 
+// One attempt at a transaction.
 struct Call {
   // For example "request 7 (transfer {amount: 3})".
   std::string Describe() const;
 
-  const Statement* statement = nullptr;  // null for the query of a generator
-  uint32_t number = 0;                   // 0 unless it is part of the load
-  size_t entry = 0;                      // in the timeline, if it is part of the load
-  Side side = Side::kCluster;            // where the application pointed when it began
-  v1::ClientRequest request;
+  Job job;
+  uint32_t number = 0;         // 0 unless it is part of the load
+  size_t entry = 0;            // in the timeline, if it is part of the load
+  Side side = Side::kCluster;  // where the application pointed when it began
+  Values values = {};          // those of the job, and what its statements have returned
+  std::vector<v1::QueryRequest> queries = {};
+  std::vector<v1::QueryRows> rows = {};
+  AttemptResult result = {};
 };
 
 class Clients {
@@ -56,28 +61,35 @@ class Clients {
 
  private:
   enum class Phase : uint8_t { kSetUp, kLoad, kStopped };
+  struct Client {
+    std::unique_ptr<Connector> connector;
+    std::vector<size_t> calls = {};  // the attempts at its present job; empty while it is idle
+  };
 
   bool FillGenerators(Statement& statement);
-  // Returns null if the run has ended, which a failure of the query causes.
-  const v1::QueryRows* Require(Call call, const std::string& place);
+  // These return null if the run has ended, which a failure of the query causes.
+  const v1::QueryRows* Require(const Job& job);
+  const v1::QueryRows* Require(const std::string& text, const std::string& place);
   void ScheduleBurst(uint32_t first_number);
-  void SendRequest(uint32_t number, Random random);
+  void SendRequest(uint32_t number);
   void PollInvariants();
   bool CheckNoRows(const Statement& invariant, const v1::QueryRows& rows);
 
-  void Begin(uint32_t client, Call call);
-  void Finish(size_t index, Outcome outcome, v1::ClientResponse response);
+  void BeginRequest(uint32_t client, uint32_t number, Job job);
+  void Begin(uint32_t client, Call planned);
+  void NoteRetry(const Call& call, const std::string& error);
+  void Finish(uint32_t client, AttemptResult result);
+  void NoteAnswer(const std::vector<size_t>& attempts);
 
   Site& site_;
   Deployment& deployment_;
   const System& system_;
-  std::vector<Statement> statements_;  // with the values of their query generators
-  std::vector<uint64_t> weight_sums_;  // through each statement
+  Workload workload_;
+  std::deque<Statement> own_statements_;
   Phase phase_ = Phase::kSetUp;
   Side side_ = Side::kCluster;
   std::vector<Host> hosts_;
-  SessionCounters counters_;
-  std::deque<Session> sessions_;
+  std::vector<Client> clients_;
   size_t invariants_polled_ = 0;
   std::deque<Call> calls_;
 };

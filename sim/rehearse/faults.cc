@@ -11,6 +11,8 @@ namespace {
 constexpr Duration kFaultPeriod = Duration::Milliseconds(1500);
 constexpr int64_t kFaultMsMin = 100;
 constexpr int64_t kFaultMsMax = 1800;
+constexpr Duration kLostCommitsTime = Duration::Milliseconds(300);
+constexpr Duration kShortestStep = Duration::Milliseconds(10);
 constexpr Duration kSlowSync = Duration::Milliseconds(200);
 constexpr NetworkRates kLossyNetwork = {
     .drop_ppm = 50'000, .duplicate_ppm = 50'000, .tail_ppm = 100'000};
@@ -132,15 +134,30 @@ void Strike(Site& site, uint32_t number, Random random) {
   if (members.empty() || !site.deployment().faults_on()) return;
   const Duration length = Duration::Milliseconds(random.Between(kFaultMsMin, kFaultMsMax));
   const auto kind = kFaultKinds[random.Below(std::size(kFaultKinds))];
+  if (site.system().client == ClientKind::kBolt && number % 3 == 1 && number <= kTimedFaultsMax) {
+    site.LoseCommitsFor(kLostCommitsTime);
+    return NoteFault(site, number, "connections break before the answers to commits",
+                     kLostCommitsTime);
+  }
   const auto [side, node] = members[random.Below(members.size())];
   NoteFault(site, number, (Fault(site, side, node, length).*kind)(), length);
 }
 
 }  // namespace
 
+void ScheduleFaultInStep(Site& site, uint32_t step) {
+  const uint32_t number = kTimedFaultsMax + step;
+  if (site.system().outages || number > kFaultsMax || !Selects(site.run().faults, number)) return;
+  if ((step + StreamSeed(site.run().seed, "rehearse.steps", 0)) % 2 == 0) return;
+  Random random(StreamSeed(site.run().seed, "rehearse.fault", number));
+  const Duration delay = random.UniformDuration(kShortestStep);
+  site.deployment().After(delay, "rehearse.fault",
+                          [&site, number, random] { Strike(site, number, random); });
+}
+
 Duration ScheduleFaults(Site& site) {
   if (site.system().outages) return ScheduleOutages(site, *site.system().outages);
-  for (uint32_t number = 1; number <= kFaultsMax; ++number) {
+  for (uint32_t number = 1; number <= kTimedFaultsMax; ++number) {
     if (!Selects(site.run().faults, number)) continue;
     Random random(StreamSeed(site.run().seed, "rehearse.fault", number));
     const Duration earliest = kFaultPeriod * (number - 1) + random.UniformDuration(kFaultPeriod);

@@ -4,8 +4,10 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/cypher/api/query.h"
 #include "sim/rehearse/model_graph.h"
@@ -15,6 +17,7 @@ namespace {
 
 // With this bound, neither a range nor a sequence overflows.
 constexpr int64_t kMagnitudeMax = 1'000'000'000'000'000'000;
+constexpr int64_t kListItemsMax = 1000;
 
 struct GeneratorForm {
   absl::string_view name;
@@ -65,47 +68,15 @@ absl::Status Misused(const GeneratorForm& form, const absl::Status& cause) {
       absl::StrCat("expected ", form.usage, error ? ": " + error->message : ""));
 }
 
-}  // namespace
-
-v1::Value Generator::Draw(Random& random, uint64_t request) const {
-  v1::Value value;
-  switch (kind) {
-    case Kind::kInteger:
-      value.set_int_value(random.Between(values[0].int_value(), values[1].int_value()));
-      break;
-    case Kind::kFloat: {
-      const double share = std::ldexp(static_cast<double>(random.Next() >> 11), -53);
-      const double low = NumberOf(values[0]);
-      value.set_float_value(low + share * (NumberOf(values[1]) - low));
-      break;
-    }
-    case Kind::kSequence:
-      value.set_int_value(values[0].int_value() + static_cast<int64_t>(request));
-      break;
-    case Kind::kUuid: {
-      const uint64_t high = random.Next();
-      const uint64_t low = random.Next();
-      value.set_string_value(absl::StrFormat("%08x-%04x-4%03x-8%03x-%012x", high >> 32,
-                                             high >> 16 & 0xffff, high & 0xfff, low & 0xfff,
-                                             low >> 16));
-      break;
-    }
-    case Kind::kChoice:
-    case Kind::kQuery:
-      return values[random.Below(values.size())];
-  }
-  return value;
-}
-
-absl::StatusOr<Generator> ParseGenerator(absl::string_view text) {
+absl::StatusOr<Generator> ParseItem(absl::string_view text) {
   text = absl::StripAsciiWhitespace(text);
   const absl::string_view head = text.substr(0, text.find('('));
   const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(head));
   const auto form = absl::c_find_if(kGeneratorForms, [&](auto& one) { return one.name == name; });
   if (form == std::end(kGeneratorForms)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("unknown generator '", head,
-                     "'; expected integer, float, choice, sequence, uuid or query"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "unknown generator '", head,
+        "'; expected integer, float, choice, sequence, uuid, query or a list of these"));
   }
   absl::string_view arguments = text.substr(head.size());
   if (!absl::ConsumePrefix(&arguments, "(") || !absl::ConsumeSuffix(&arguments, ")")) {
@@ -125,10 +96,73 @@ absl::StatusOr<Generator> ParseGenerator(absl::string_view text) {
     return absl::InvalidArgumentError(
         "the arguments must be constant; use the current time or rand() in the statement itself");
   }
-  const auto list = ModelGraph().Evaluate(query, {});
+  const auto list = ModelGraph().Evaluate(query);
   if (!list.ok()) return Misused(*form, list.status());
-  for (const v1::Row& row : list->rows.rows()) generator.values.push_back(row.values(0));
+  for (const v1::Row& row : list->rows[0].rows()) generator.values.push_back(row.values(0));
   if (!HasValidArguments(generator)) return Misused(*form, absl::OkStatus());
+  return generator;
+}
+
+}  // namespace
+
+std::string DrawUuid(Random& random) {
+  const uint64_t high = random.Next();
+  const uint64_t low = random.Next();
+  return absl::StrFormat("%08x-%04x-4%03x-8%03x-%012x", high >> 32, high >> 16 & 0xffff,
+                         high & 0xfff, low & 0xfff, low >> 16);
+}
+
+v1::Value Generator::Draw(Random& random, uint64_t request) const {
+  if (!list.has_value()) return DrawItem(random, request);
+  v1::Value value;
+  v1::ListValue& items = *value.mutable_list_value();
+  const auto count = static_cast<uint64_t>(random.Between(list->first, list->second));
+  for (uint64_t i = 0; i < count; ++i) {
+    *items.add_items() = DrawItem(random, request * static_cast<uint64_t>(list->second) + i);
+  }
+  return value;
+}
+
+v1::Value Generator::DrawItem(Random& random, uint64_t request) const {
+  v1::Value value;
+  switch (kind) {
+    case Kind::kInteger:
+      value.set_int_value(random.Between(values[0].int_value(), values[1].int_value()));
+      break;
+    case Kind::kFloat: {
+      const double share = std::ldexp(static_cast<double>(random.Next() >> 11), -53);
+      const double low = NumberOf(values[0]);
+      value.set_float_value(low + share * (NumberOf(values[1]) - low));
+      break;
+    }
+    case Kind::kSequence:
+      value.set_int_value(values[0].int_value() + static_cast<int64_t>(request));
+      break;
+    case Kind::kUuid:
+      value.set_string_value(DrawUuid(random));
+      break;
+    case Kind::kChoice:
+    case Kind::kQuery:
+      return values[random.Below(values.size())];
+  }
+  return value;
+}
+
+absl::StatusOr<Generator> ParseGenerator(absl::string_view text) {
+  text = absl::StripAsciiWhitespace(text);
+  const absl::string_view head = text.substr(0, text.find('('));
+  if (absl::AsciiStrToLower(absl::StripAsciiWhitespace(head)) != "list") return ParseItem(text);
+  const std::vector<absl::string_view> arguments =
+      absl::StrSplit(absl::ClippedSubstr(text, head.size() + 1), absl::MaxSplits(',', 2));
+  int64_t least = 0;
+  int64_t most = 0;
+  if (arguments.size() != 3 || text.back() != ')' || !absl::SimpleAtoi(arguments[0], &least) ||
+      !absl::SimpleAtoi(arguments[1], &most) || least < 0 || least > most || most > kListItemsMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "expected list(LOW, HIGH, GENERATOR) with 0 <= LOW <= HIGH <= ", kListItemsMax));
+  }
+  absl::StatusOr<Generator> generator = ParseItem(absl::StripSuffix(arguments[2], ")"));
+  if (generator.ok()) generator->list = {least, most};
   return generator;
 }
 

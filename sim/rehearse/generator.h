@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -19,13 +21,18 @@ struct Generator {
 
   // `request` is a number that no other request of the run has.
   v1::Value Draw(Random& random, uint64_t request) const;
+  v1::Value DrawItem(Random& random, uint64_t request) const;
 
   Kind kind = Kind::kUuid;
   // The arguments. For kQuery, the run stores the result of `query` here before it draws.
   std::vector<v1::Value> values;
   std::string query;
   std::string place;  // "FILE: line N"
+  // Set by list(): the least and the greatest number of values.
+  std::optional<std::pair<int64_t, int64_t>> list;
 };
+
+std::string DrawUuid(Random& random);
 
 // Parses, for example, "integer(1, 20)". The message of an error has no position.
 absl::StatusOr<Generator> ParseGenerator(absl::string_view text);

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_map.h"
+#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/snapshot_reader.h"
 #include "core/migrate/snapshot_writer.h"
@@ -112,6 +113,21 @@ class ChosenRecords final : public migrate::SnapshotSink {
   migrate::SnapshotWriter& writer_;
 };
 
+class SizeLimit final : public migrate::SnapshotSink {
+ public:
+  explicit SizeLimit(uint64_t elements_max) : elements_max_(elements_max) {}
+
+  absl::Status OnRecord(const migrate::SnapshotRecord&) override {
+    if (++elements_ <= elements_max_) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        absl::StrCat("the graph has more than ", elements_max_, " nodes and relationships"));
+  }
+
+ private:
+  const uint64_t elements_max_;
+  uint64_t elements_ = 0;
+};
+
 absl::StatusOr<migrate::SnapshotSummary> ReadInto(ByteSource file, migrate::SnapshotSink* sink) {
   migrate::SnapshotReader reader(sink);
   GRAPHDB_RETURN_IF_ERROR(file([&](absl::string_view bytes) { return reader.Feed(bytes); }));
@@ -137,6 +153,12 @@ absl::StatusOr<GraphSample> SampleGraph(ByteSource file, uint64_t elements_max) 
   sample.nodes = writer.digest().nodes;
   sample.relationships = writer.digest().edges;
   return sample;
+}
+
+absl::StatusOr<GraphSample> WholeGraph(ByteSource file, uint64_t elements_max) {
+  SizeLimit limit(elements_max);
+  GRAPHDB_RETURN_IF_ERROR(ReadInto(file, &limit).status());
+  return SampleGraph(file, elements_max);
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -36,5 +36,7 @@ using ByteSource = absl::FunctionRef<absl::Status(ByteSink)>;
 // Reads the file twice. `elements_max` limits nodes and relationships together. The errors are
 // those of `file` and of migrate::SnapshotReader.
 absl::StatusOr<GraphSample> SampleGraph(ByteSource file, uint64_t elements_max);
+// Stops reading with InvalidArgument as soon as the graph exceeds the limit.
+absl::StatusOr<GraphSample> WholeGraph(ByteSource file, uint64_t elements_max);
 
 }  // namespace graphdb::sim::rehearse

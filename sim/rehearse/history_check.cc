@@ -6,13 +6,12 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/check.h"
-#include "core/graph/codec.h"
+#include "core/base/status_macros.h"
 #include "core/storage/keys.h"
-#include "core/storage/mvcc.h"
 #include "sim/check/time_order.h"
 #include "sim/oracles/key_elements.h"
-#include "sim/rehearse/model_graph.h"
+#include "sim/rehearse/stored_history.h"
+#include "sim/rehearse/value_text.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
@@ -20,42 +19,7 @@ namespace {
 // A result counts as determined if the model gives it in so many scan orders.
 constexpr uint64_t kScanOrders = 100;
 
-// The records by timestamp and logical key. A deletion has an empty record.
-using Versions = std::map<std::pair<Timestamp, std::string>, std::string>;
 using Lines = std::vector<std::string>;  // sorted
-
-Versions VersionsOf(Deployment& deployment, Side side) {
-  Versions versions;
-  const auto add = [&](absl::string_view key, absl::string_view value) {
-    absl::string_view logical;
-    Timestamp ts;
-    if (!IsVersionKey(key) || !storage::SplitVersionedKey(key, &logical, &ts)) return;
-    versions[{ts, std::string(logical)}] = std::string(value.substr(1));
-  };
-  for (const auto& [key, value] : deployment.observer(side).collected().versions()) add(key, value);
-  for (auto it = deployment.world(side).engine(NodeId(0))->Iterate("", "\xff"); it->Valid();
-       it->Next()) {
-    add(it->key(), it->value());
-  }
-  return versions;
-}
-
-void PutVersion(const std::string& logical_key, const std::string& record, ModelGraph* model) {
-  const absl::StatusOr<storage::LogicalKey> key = storage::ParseLogicalKey(logical_key);
-  GRAPHDB_CHECK_OK(key.status());
-  if (key->tag == storage::Tag::kNode) {
-    if (record.empty()) return model->Put(key->node, std::nullopt);
-    absl::StatusOr<graph::Node> node = graph::DecodeNode(key->node, record);
-    GRAPHDB_CHECK_OK(node.status());
-    model->Put(key->node, *std::move(node));
-  } else if (key->tag == storage::Tag::kEdge && key->outgoing) {
-    if (record.empty()) return model->Put(key->relationship, std::nullopt);
-    absl::StatusOr<graph::PropertyMap> properties = graph::DecodeRelationshipProperties(record);
-    GRAPHDB_CHECK_OK(properties.status());
-    model->Put(key->relationship, graph::Relationship{key->relationship, key->type, key->node,
-                                                      key->other, *std::move(properties)});
-  }
-}
 
 CommittedState::Content ContentBefore(const Versions& versions, Timestamp end) {
   CommittedState::Content content;
@@ -78,12 +42,20 @@ MaybeViolation CheckCopy(const Versions& expected, const Versions& cluster, Time
       WithValues("0 differing keys", keys.size(), {.elements = ElementsOfKey(keys[0])})};
 }
 
-Lines SortedRows(const v1::QueryRows& rows) {
-  Lines lines;
-  for (const v1::Row& row : rows.rows()) lines.push_back(RowText(row));
-  absl::c_sort(lines);
-  return lines;
-}
+// What a transaction has returned and changed.
+struct Effects {
+  Effects(const std::vector<v1::QueryRows>& results, const Changes& made, Detail detail)
+      : changes(DescribeChanges(made, detail)) {
+    for (size_t i = 0; i < results.size(); ++i) {
+      const std::string step = results.size() == 1 ? "" : absl::StrCat("statement ", i + 1, ": ");
+      for (const std::string& row : SortedRows(results[i], detail)) rows.push_back(step + row);
+    }
+    absl::c_sort(rows);
+  }
+
+  Lines rows;
+  Lines changes;
+};
 
 std::string OnlyIn(const Lines& these, const Lines& others) {
   Lines extra;
@@ -95,23 +67,24 @@ std::string OnlyIn(const Lines& these, const Lines& others) {
 MaybeViolation CheckOutcome(const Call& call, const LiveHistory::Request& request) {
   if (request.commits.empty() || request.outcome == Outcome::kInfo) return std::nullopt;
   const uint64_t committed = request.commits[0].ts.value();
-  const uint64_t reported = request.response.commit_timestamp();
+  const uint64_t reported = call.result.ts.value();
   if (request.outcome == Outcome::kOk && reported == committed) return std::nullopt;
-  return Violation{"exactly-once",
-                   absl::StrCat(call.Describe(), " committed at timestamp ", committed, ", but ",
-                                request.outcome == Outcome::kOk
-                                    ? absl::StrCat("was acknowledged at ", reported)
-                                    : "failed with: " + request.response.error().message()),
-                   WithValues(TimestampText(Timestamp(committed)),
-                              request.outcome == Outcome::kOk ? TimestampText(Timestamp(reported))
-                                                              : "an error")};
+  return Violation{
+      "exactly-once",
+      absl::StrCat(call.Describe(), " committed at timestamp ", committed, ", but ",
+                   request.outcome == Outcome::kOk ? absl::StrCat("was acknowledged at ", reported)
+                                                   : "failed with: " + call.result.message),
+      WithValues(TimestampText(Timestamp(committed)), request.outcome == Outcome::kOk
+                                                          ? TimestampText(Timestamp(reported))
+                                                          : "an error")};
 }
 
 // Replays the calls that share one axis of timestamps.
 class Replay {
  public:
-  Replay(Site& site, const Clients& clients, const Versions& versions)
-      : site_(site), calls_(clients.calls()), versions_(versions) {}
+  Replay(Site& site, const Clients& clients, const Versions& versions,
+         const std::vector<graph::IndexDefinition>& definitions)
+      : site_(site), calls_(clients.calls()), history_(versions, definitions) {}
 
   MaybeViolation Check(Side side) {
     std::vector<TimedAnswer> answers;
@@ -119,15 +92,15 @@ class Replay {
     std::multimap<std::pair<Timestamp, bool>, size_t> order;
     for (size_t i = 0; i < calls_.size(); ++i) {
       const Call& call = calls_[i];
-      if (call.side != side || call.statement == nullptr || call.statement->setup) continue;
+      const Statement& statement = *call.job.statement;
+      if (call.side != side || statement.when == When::kSetUp || statement.is_command) continue;
       const LiveHistory::Request& request = site_.history().at(i);
       if (MaybeViolation violation = CheckOutcome(call, request)) return violation;
       const bool committed = !request.commits.empty();
-      const bool succeeded = request.outcome == Outcome::kOk;
-      const Timestamp ts =
-          committed ? request.commits[0].ts : Timestamp(request.response.commit_timestamp());
+      const bool succeeded = call.result.ts != Timestamp();
+      const Timestamp ts = committed ? request.commits[0].ts : call.result.ts;
       if (succeeded) answers.push_back({request.client, request.invoked, request.completed, ts});
-      if ((succeeded || committed) && call.statement->comparable) {
+      if ((succeeded || committed) && statement.comparable) {
         order.emplace(std::pair(ts, !committed), i);
       }
     }
@@ -139,49 +112,68 @@ class Replay {
   }
 
  private:
-  using Aspect = Lines (*)(const ModelGraph::Evaluation&);
+  static Detail DetailOf(const Call& call) {
+    return call.job.statement->repeatable ? Detail::kExact : Detail::kCoarse;
+  }
 
-  Versions::const_iterator PutThrough(Timestamp ts) {
-    auto it = next_;
-    for (; it != versions_.end() && it->first.first <= ts; ++it) {
-      PutVersion(it->first.second, it->second, &model_);
+  // A statement that was sent again has run with several clocks, and the variants take turns with
+  // them. Only the first `faithful` variants have the database's random numbers.
+  absl::StatusOr<Effects> Evaluate(const Call& call, ModelGraph& model, uint64_t variant,
+                                   uint64_t faithful) {
+    std::vector<ModelStatement> statements;
+    for (const v1::QueryRequest& query : call.queries) {
+      const std::vector<cluster::StatementInputs>& inputs = site_.executions().Of(query);
+      statements.push_back({&query, inputs[variant % inputs.size()]});
+      if (variant >= faithful) statements.back().inputs.random = Random(variant);
     }
-    return it;
+    GRAPHDB_ASSIGN_OR_RETURN(auto evaluation,
+                             model.Evaluate(statements, variant < faithful ? 0 : variant));
+    evaluation.rows.resize(call.rows.size());  // the answer may have been lost
+    return Effects(evaluation.rows, evaluation.changes, DetailOf(call));
+  }
+
+  MaybeViolation Note(const Call& call, absl::string_view obstacle) {
+    if (call.number == 0) return std::nullopt;
+    Entry& entry = site_.timeline()[call.entry];
+    entry.compared = obstacle.empty() && entry.error.empty();
+    entry.obstacle = std::string(obstacle);
+    return std::nullopt;
   }
 
   MaybeViolation CheckCall(size_t index, Timestamp ts) {
     const Call& call = calls_[index];
-    const LiveHistory::Request& request = site_.history().at(index);
-    next_ = PutThrough(request.commits.empty() ? ts : ts.Prev());
-    model_.KeepChanges();
-    PutThrough(ts);
-    const Lines stored = model_.UndoChanges();
-    // A plain plan may run out of its budget, or meet an error in a row that an index avoids.
-    const auto expected = model_.Evaluate(call.statement->text, call.request.query().parameters());
-    if (!expected.ok()) return std::nullopt;
-    const Aspect changes = [](const ModelGraph::Evaluation& one) { return one.changes; };
-    const Aspect rows = [](const ModelGraph::Evaluation& one) { return SortedRows(one.rows); };
-    if (auto violation = Compare(call, "made other changes", changes, *expected, stored)) {
-      return violation;
+    const bool committed = !site_.history().at(index).commits.empty();
+    const Effects actual(call.rows, committed ? history_.ChangesAt(ts) : Changes(), DetailOf(call));
+    ModelGraph& model = committed ? history_.Before(ts) : history_.At(ts);
+    const size_t faithful = site_.executions().Of(call.queries.at(0)).size();
+    std::optional<Effects> first;
+    bool wrong_rows = true;
+    bool wrong_changes = true;
+    for (uint64_t variant = 0; variant < faithful + kScanOrders; ++variant) {
+      // A plain plan may run out of its budget, or meet an error in a row that an index avoids.
+      const absl::StatusOr<Effects> expected = Evaluate(call, model, variant, faithful);
+      if (!expected.ok()) return Note(call, CauseOf(std::string(expected.status().message())));
+      if (expected->rows == actual.rows && expected->changes == actual.changes)
+        return Note(call, "");
+      if (!first.has_value()) first = *expected;
+      // A later statement may have received what an earlier one returned.
+      const bool rows_vary = expected->rows != first->rows;
+      wrong_rows &= !rows_vary && expected->rows != actual.rows;
+      wrong_changes &= expected->changes == first->changes && expected->changes != actual.changes &&
+                       !(rows_vary && call.queries.size() > 1);
+      if (wrong_rows || wrong_changes || variant < faithful) continue;
+      return Note(call,
+                  committed && first->changes == actual.changes
+                      ? ""
+                      : "the result depends on the order of rows or on the ids of new elements");
     }
-    if (request.outcome != Outcome::kOk) return std::nullopt;
-    const Lines returned = SortedRows(request.response.rows());
-    if (call.number != 0) {
-      site_.timeline()[call.entry].compared =
-          request.write ? stored == expected->changes : returned == rows(*expected);
-    }
-    return Compare(call, "returned other rows", rows, *expected, returned);
+    const Effects expected = first.value_or(actual);
+    return wrong_changes ? Mismatch(call, "made other changes", expected.changes, actual.changes)
+                         : Mismatch(call, "returned other rows", expected.rows, actual.rows);
   }
 
-  MaybeViolation Compare(const Call& call, absl::string_view what, Aspect aspect,
-                         const ModelGraph::Evaluation& evaluation, const Lines& actual) {
-    const Lines expected = aspect(evaluation);
-    if (expected == actual) return std::nullopt;
-    for (uint64_t variant = 1; variant < kScanOrders; ++variant) {
-      const auto other =
-          model_.Evaluate(call.statement->text, call.request.query().parameters(), variant);
-      if (!other.ok() || aspect(*other) != expected) return std::nullopt;
-    }
+  static Violation Mismatch(const Call& call, absl::string_view what, const Lines& expected,
+                            const Lines& actual) {
     return Violation{"results",
                      absl::StrCat(call.Describe(), " ", what, " than in a serial execution",
                                   "\n    only in the database: ", OnlyIn(actual, expected),
@@ -191,9 +183,7 @@ class Replay {
 
   Site& site_;
   const std::deque<Call>& calls_;
-  const Versions& versions_;
-  Versions::const_iterator next_ = versions_.begin();  // the first that the model lacks
-  ModelGraph model_;
+  StoredHistory history_;
 };
 
 Timestamp FirstCommitOnCluster(const LiveHistory& history) {
@@ -209,6 +199,7 @@ Timestamp FirstCommitOnCluster(const LiveHistory& history) {
 }  // namespace
 
 MaybeViolation CheckHistory(Site& site, const Clients& clients) {
+  const auto definitions = DefinitionsOf(site.deployment(), Side::kCluster);
   const Versions cluster = VersionsOf(site.deployment(), Side::kCluster);
   if (IsMigration(site.run().change)) {
     Versions source = VersionsOf(site.deployment(), Side::kSource);
@@ -217,9 +208,10 @@ MaybeViolation CheckHistory(Site& site, const Clients& clients) {
     if (live) source.insert(cluster.begin(), cluster.end());
     const Timestamp end = live ? kMaxTimestamp : FirstCommitOnCluster(site.history());
     if (auto violation = CheckCopy(source, cluster, end)) return violation;
-    if (auto violation = Replay(site, clients, source).Check(Side::kSource)) return violation;
+    if (auto violation = Replay(site, clients, source, definitions).Check(Side::kSource))
+      return violation;
   }
-  return Replay(site, clients, cluster).Check(Side::kCluster);
+  return Replay(site, clients, cluster, definitions).Check(Side::kCluster);
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -3,12 +3,9 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/api/datum_proto.h"
 #include "core/cypher/api/query.h"
-#include "core/graph/proto_convert.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
@@ -24,55 +21,44 @@ std::optional<Element> Lookup(const std::map<Id, Element>& elements, Id id) {
   return found == elements.end() ? std::nullopt : std::optional(found->second);
 }
 
-std::string ElementText(const v1::NodeValue& node) {
-  return absl::StrCat("(", node.labels().empty() ? "" : ":", absl::StrJoin(node.labels(), ":"), " ",
-                      MapText(node.properties()), ")");
+std::optional<graph::Node> AsNode(const std::optional<graph::Relationship>& relationship) {
+  return relationship ? std::optional(txn::AsElement(*relationship)) : std::nullopt;
 }
 
-std::string ElementText(const v1::RelationshipValue& relationship) {
-  return absl::StrCat("[:", relationship.type(), " ", MapText(relationship.properties()), "]");
+absl::Status ExecuteOnModel(const ModelStatement& statement, uint64_t variant,
+                            txn::GraphTransaction& transaction,
+                            ModelGraph::Evaluation* evaluation) {
+  cypher::PrepareOptions plain;
+  plain.optimize = false;
+  GRAPHDB_ASSIGN_OR_RETURN(const auto plan, cypher::Prepare(statement.query->text(), plain));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      cypher::DatumMap values,
+      cypher::ParametersFromProto(statement.query->parameters(), plain.limits.nesting_depth_max));
+  Random random = statement.inputs.random;
+  cypher::ExecuteOptions options;
+  options.random = &random;
+  options.unix_ms = statement.inputs.unix_ms;
+  options.transaction_unix_ms = statement.inputs.transaction_unix_ms;
+  options.real_unix_ms = [now = options.unix_ms + static_cast<int64_t>(variant * variant)] {
+    return now;
+  };
+  cypher::CollectRows sink;
+  absl::StatusOr<cypher::QuerySummary> summary =
+      absl::InternalError("the statement did not finish");
+  Spawn(cypher::Execute(plan, std::move(values), transaction, sink, std::move(options)),
+        [&summary](const absl::StatusOr<cypher::QuerySummary>& done) { summary = done; });
+  GRAPHDB_RETURN_IF_ERROR(summary.status());
+  evaluation->properties_set += summary->counters.properties_set;
+  v1::QueryRows& rows = evaluation->rows.emplace_back();
+  for (const std::string& column : plan->columns()) rows.add_columns(column);
+  for (const cypher::DatumList& row : sink.rows) {
+    v1::Row* const out = rows.add_rows();
+    for (const cypher::Datum& datum : row) cypher::ToProto(datum, out->add_values());
+  }
+  return absl::OkStatus();
 }
-
-template <typename Message, typename Element>
-std::string StateText(const std::optional<Element>& element) {
-  if (!element.has_value()) return "deleted";
-  Message message;
-  graph::ToProto(*element, &message);
-  return ElementText(message);
-}
-
-void AppendValue(std::string* out, const v1::Value& value) { *out += ValueText(value); }
 
 }  // namespace
-
-std::string ValueText(const v1::Value& value) {
-  if (value.has_node_value()) return ElementText(value.node_value());
-  if (value.has_relationship_value()) return ElementText(value.relationship_value());
-  if (value.has_map_value()) return MapText(value.map_value());
-  if (value.has_list_value()) {
-    return absl::StrCat("[", absl::StrJoin(value.list_value().items(), ", ", AppendValue), "]");
-  }
-  if (value.has_path_value()) {
-    const v1::PathValue& path = value.path_value();
-    std::string text;
-    for (int i = 0; i < path.nodes_size(); ++i) {
-      if (i > 0) absl::StrAppend(&text, "-", ElementText(path.relationships(i - 1)), "-");
-      text += ElementText(path.nodes(i));
-    }
-    return text;
-  }
-  const absl::StatusOr<graph::Value> scalar = graph::FromProto(value);
-  return scalar.ok() ? scalar->ToString() : value.ShortDebugString();
-}
-
-std::string MapText(const v1::MapValue& map) {
-  const auto append = [](std::string* out, const v1::MapEntry& entry) {
-    absl::StrAppend(out, entry.key(), ": ", ValueText(entry.value()));
-  };
-  return absl::StrCat("{", absl::StrJoin(map.entries(), ", ", append), "}");
-}
-
-std::string RowText(const v1::Row& row) { return absl::StrJoin(row.values(), " | ", AppendValue); }
 
 // It writes to the graph directly, and none of its calls suspends.
 class ModelGraph::Transaction final : public txn::GraphTransaction {
@@ -98,7 +84,14 @@ class ModelGraph::Transaction final : public txn::GraphTransaction {
   txn::AsyncOr<txn::ElementPage> FindElements(txn::ElementSearch search,
                                               std::optional<std::string>) override {
     if (!search.properties.empty()) co_return absl::UnimplementedError("the model has no indexes");
+    if (search.relationships) co_return ScanRelationships(search.label);
     co_return Scan(search.label);
+  }
+  txn::AsyncOr<std::optional<graph::IndexDefinition>> FindIndex(std::string name) override {
+    for (const graph::IndexDefinition& definition : graph_.definitions_) {
+      if (definition.name == name) co_return definition;
+    }
+    co_return std::nullopt;
   }
   txn::AsyncOr<txn::ReducedPage> ReduceNodes(txn::ElementSearch, std::string,
                                              std::optional<std::string>) override {
@@ -156,10 +149,20 @@ class ModelGraph::Transaction final : public txn::GraphTransaction {
 
   absl::StatusOr<txn::ElementPage> Scan(const std::string& label) {
     txn::ElementPage page;
-    for (const auto& [id, node] : graph_.nodes_) {
-      if (label.empty() || node.HasLabel(label)) page.nodes.push_back(node);
+    if (label.empty()) {
+      for (const auto& [id, node] : graph_.nodes_) page.nodes.push_back(node);
     }
+    for (const ElementId id : graph_.labeled_[label]) page.nodes.push_back(graph_.nodes_.at(id));
     GRAPHDB_RETURN_IF_ERROR(ChargeAndShuffle(&page.nodes));
+    return page;
+  }
+
+  absl::StatusOr<txn::ElementPage> ScanRelationships(const std::string& type) {
+    txn::ElementPage page;
+    for (const auto& [id, relationship] : graph_.relationships_) {
+      if (type.empty() || relationship.type == type) page.relationships.push_back(relationship);
+    }
+    GRAPHDB_RETURN_IF_ERROR(ChargeAndShuffle(&page.relationships));
     return page;
   }
 
@@ -187,8 +190,12 @@ class ModelGraph::Transaction final : public txn::GraphTransaction {
 
 void ModelGraph::Put(ElementId id, std::optional<graph::Node> node) {
   nodes_before_.emplace(id, Lookup(nodes_, id));
-  nodes_.erase(id);
-  if (node.has_value()) nodes_.emplace(id, *std::move(node));
+  if (const auto old = nodes_.extract(id)) {
+    for (const std::string& label : old.mapped().labels) labeled_[label].erase(id);
+  }
+  if (!node.has_value()) return;
+  for (const std::string& label : node->labels) labeled_[label].insert(id);
+  nodes_.emplace(id, *std::move(node));
 }
 
 void ModelGraph::Put(RelationshipId id, std::optional<graph::Relationship> relationship) {
@@ -203,28 +210,14 @@ void ModelGraph::Put(RelationshipId id, std::optional<graph::Relationship> relat
   relationships_.emplace(id, *std::move(relationship));
 }
 
-std::vector<std::string> ModelGraph::DescribeChanges() const {
-  const auto name = [this](ElementId id) {
-    const auto before = nodes_before_.find(id);
-    const bool created = before != nodes_before_.end() && !before->second.has_value();
-    return created ? "new node" : absl::StrCat("node ", id.value());
-  };
-  std::vector<std::string> changes;
-  for (const auto& [id, before] : nodes_before_) {
-    const std::string state = StateText<v1::NodeValue>(Lookup(nodes_, id));
-    if (state != StateText<v1::NodeValue>(before)) changes.push_back(name(id) + " " + state);
-  }
-  for (const auto& [id, before] : relationships_before_) {
-    const std::optional<graph::Relationship> after = Lookup(relationships_, id);
-    const std::string state = StateText<v1::RelationshipValue>(after);
-    if (state == StateText<v1::RelationshipValue>(before)) continue;
-    changes.push_back(before.has_value()
-                          ? absl::StrCat("relationship ", id.value(), " ", state)
-                          : absl::StrCat("new relationship ", state, " from ", name(after->start),
-                                         " to ", name(after->end)));
-  }
-  absl::c_sort(changes);
-  return changes;
+graph::Value ModelGraph::ExchangeProperty(ElementRef element, const std::string& key,
+                                          graph::Value value) {
+  graph::PropertyMap& properties = element.relationship
+                                       ? relationships_.at(RelationshipId(element.id)).properties
+                                       : nodes_.at(ElementId(element.id)).properties;
+  graph::Value former = std::exchange(properties[key], std::move(value));
+  if (properties[key].is_null()) properties.erase(key);
+  return former;
 }
 
 void ModelGraph::KeepChanges() {
@@ -232,35 +225,40 @@ void ModelGraph::KeepChanges() {
   relationships_before_.clear();
 }
 
-std::vector<std::string> ModelGraph::UndoChanges() {
-  std::vector<std::string> changes = DescribeChanges();
+Changes ModelGraph::UndoChanges() {
+  Changes changes;
+  for (const auto& [id, before] : nodes_before_)
+    changes[{false, id.value()}] = {before, Lookup(nodes_, id)};
+  for (const auto& [id, before] : relationships_before_) {
+    const std::optional<graph::Relationship> after = Lookup(relationships_, id);
+    changes[{true, id.value()}] = {AsNode(before), AsNode(after),
+                                   after ? after->start : ElementId(),
+                                   after ? after->end : ElementId()};
+  }
+  std::erase_if(changes, [](const auto& one) { return one.second.before == one.second.after; });
   for (auto& [id, before] : std::exchange(nodes_before_, {})) Put(id, std::move(before));
   for (auto& [id, before] : std::exchange(relationships_before_, {})) Put(id, std::move(before));
   KeepChanges();
   return changes;
 }
 
-absl::StatusOr<ModelGraph::Evaluation> ModelGraph::Evaluate(absl::string_view text,
-                                                            const v1::MapValue& parameters,
-                                                            uint64_t variant) {
-  cypher::PrepareOptions plain;
-  plain.optimize = false;
-  GRAPHDB_ASSIGN_OR_RETURN(const auto plan, cypher::Prepare(text, plain));
-  GRAPHDB_ASSIGN_OR_RETURN(cypher::DatumMap values,
-                           cypher::ParametersFromProto(parameters, plain.limits.nesting_depth_max));
+absl::StatusOr<ModelGraph::Evaluation> ModelGraph::Evaluate(
+    const std::vector<ModelStatement>& statements, uint64_t variant) {
   Transaction transaction(*this, variant);
-  cypher::CollectRows sink;
-  absl::Status status = absl::InternalError("the statement did not finish");
-  Spawn(cypher::Execute(plan, std::move(values), transaction, sink, {}),
-        [&status](const absl::StatusOr<cypher::QuerySummary>& done) { status = done.status(); });
   Evaluation evaluation;
+  absl::Status status;
+  for (const ModelStatement& statement : statements) {
+    if (status.ok()) status = ExecuteOnModel(statement, variant, transaction, &evaluation);
+  }
   evaluation.changes = UndoChanges();
   GRAPHDB_RETURN_IF_ERROR(status);
-  for (const cypher::DatumList& row : sink.rows) {
-    v1::Row* const out = evaluation.rows.add_rows();
-    for (const cypher::Datum& datum : row) cypher::ToProto(datum, out->add_values());
-  }
   return evaluation;
+}
+
+absl::StatusOr<ModelGraph::Evaluation> ModelGraph::Evaluate(const std::string& text) {
+  v1::QueryRequest query;
+  query.set_text(text);
+  return Evaluate(std::vector<ModelStatement>{{&query}});
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -13,45 +13,58 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
+#include "core/cluster/api/statement_listener.h"
 #include "core/graph/element.h"
+#include "core/graph/schema.h"
 #include "proto/client.pb.h"
+#include "sim/rehearse/element_change.h"
 
 namespace graphdb::sim::rehearse {
 
-// These use Cypher's notation.
-std::string ValueText(const v1::Value& value);
-std::string MapText(const v1::MapValue& map);
-std::string RowText(const v1::Row& row);
+struct ModelStatement {
+  const v1::QueryRequest* query = nullptr;
+  cluster::StatementInputs inputs = {};
+};
 
 class ModelGraph {
  public:
   struct Evaluation {
-    v1::QueryRows rows;
-    std::vector<std::string> changes;  // as UndoChanges describes them
+    std::vector<v1::QueryRows> rows;  // of each statement
+    Changes changes;
+    uint64_t properties_set = 0;  // also to the value that they had
   };
+
+  // The definitions only name the searches. No constraint is enforced.
+  explicit ModelGraph(std::vector<graph::IndexDefinition> definitions = {})
+      : definitions_(std::move(definitions)) {}
+
+  const std::vector<graph::IndexDefinition>& definitions() const { return definitions_; }
+  // Null removes the property. Returns the former value. The change is not pending.
+  graph::Value ExchangeProperty(ElementRef element, const std::string& key, graph::Value value);
 
   // An unset element is deleted.
   void Put(ElementId id, std::optional<graph::Node> node);
   void Put(RelationshipId id, std::optional<graph::Relationship> relationship);
   // Changes are pending until one of these is called.
   void KeepChanges();
-  // Describes each changed element, in sorted order. The ids of new elements are left out.
-  std::vector<std::string> UndoChanges();
+  Changes UndoChanges();
 
-  // `variant` selects the order of scans and the ids of new elements. Requires that no changes are
-  // pending. Returns ResourceExhausted if the statement needs too much work.
-  absl::StatusOr<Evaluation> Evaluate(absl::string_view text, const v1::MapValue& parameters,
+  // Runs one transaction. `variant` selects the order of scans, the ids of new elements and the
+  // time that passes meanwhile. Requires that no changes are pending. Returns ResourceExhausted if
+  // the statements need too much work.
+  absl::StatusOr<Evaluation> Evaluate(const std::vector<ModelStatement>& statements,
                                       uint64_t variant = 0);
+  absl::StatusOr<Evaluation> Evaluate(const std::string& text);
 
  private:
   class Transaction;
 
-  std::vector<std::string> DescribeChanges() const;
-
+  std::vector<graph::IndexDefinition> definitions_;
+  std::map<std::string, std::set<ElementId>> labeled_;
   std::map<ElementId, graph::Node> nodes_;
   std::map<RelationshipId, graph::Relationship> relationships_;
   std::map<ElementId, std::set<RelationshipId>> incident_;

@@ -41,6 +41,7 @@ struct NodeSettings {
   std::optional<uint64_t> adjacency_cache_lists;
   std::optional<uint64_t> node_cache_bytes;
   std::optional<uint64_t> memory_budget_bytes;
+  std::optional<uint64_t> statement_memory_bytes;
   std::optional<Duration> hold_retention;
   std::optional<Duration> hold_lease;
   std::optional<uint64_t> hold_budget_bytes;
@@ -70,19 +71,32 @@ struct Outage {
   bool crash = false;  // otherwise the node is cut off
 };
 
+enum class ClientKind : uint8_t { kLibrary, kBolt };
+
+struct RecordedTransaction {
+  uint32_t statement = 0;  // the index in System::statements of the first one of its kind
+  std::vector<Step> steps;
+};
+
+inline constexpr int64_t kDefaultClockUnixMs = 1'700'000'000'000;
+
 struct System {
   Layout cluster = {.nodes = std::vector<NodeSettings>(3), .shards = 3};
   Layout source = {.nodes = std::vector<NodeSettings>(1), .standalone = true};  // of a migration
   std::optional<GraphSample> graph;
   std::vector<Statement> statements;
+  std::vector<RecordedTransaction> recorded;  // If there are any, they are the load, in this order.
   std::vector<Statement> invariants;
-  // If set, these replace the random faults. At most kFaultsMax, in order.
+  ClientKind client = ClientKind::kLibrary;
+  int64_t clock_unix_ms = kDefaultClockUnixMs;  // at the start of a run
+  // If set, these replace the random faults. At most kTimedFaultsMax, in order.
   std::optional<std::vector<Outage>> outages;
 };
 
 // Faults and requests are numbered from 1. The seed and the number alone determine each of them, so
 // a case can leave some out without changing the others.
-inline constexpr uint32_t kFaultsMax = 16;
+inline constexpr uint32_t kTimedFaultsMax = 16;
+inline constexpr uint32_t kFaultsMax = 32;  // The further ones belong to the operator's steps.
 inline constexpr uint32_t kRequestsMax = 10'000;
 // Unset selects all.
 using Selection = std::optional<std::set<uint32_t>>;

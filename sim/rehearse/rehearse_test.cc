@@ -8,6 +8,8 @@
 #include "sim/rehearse/model_graph.h"
 #include "sim/rehearse/report.h"
 #include "sim/rehearse/shrink_case.h"
+#include "sim/rehearse/statement_text.h"
+#include "sim/rehearse/value_text.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
@@ -29,15 +31,31 @@ TEST(GeneratorTest, DrawsEveryValueOfItsRangeAndNoOther) {
   EXPECT_EQ(Drawn("sequence(100)").size(), 100u);
   EXPECT_EQ(*Drawn("sequence(100)").begin(), "101");
   EXPECT_EQ(Drawn("choice(date('2025-01-31'), 'a')").size(), 2u);
+  EXPECT_THAT(Drawn("list(0, 2, choice(7))"), ElementsAre("[7, 7]", "[7]", "[]"));
   EXPECT_EQ(Drawn("uuid()").size(), 100u);
 }
 
 TEST(GeneratorTest, RefusesWrongArguments) {
-  for (const char* text :
-       {"", "integer", "integer(1)", "integer(2, 1)", "integer(1, 2.5)", "integer(1, 2",
-        "sequence(9223372036854775807)", "float('a', 1)", "float(-1e308, 1e308)", "choice()",
-        "choice(a)", "choice(rand())", "choice(date())", "uuid(1)", "query(RETURN 1, 2)",
-        "query(CREATE (n) RETURN 1)"}) {
+  for (const char* text : {"",
+                           "integer",
+                           "integer(1)",
+                           "integer(2, 1)",
+                           "integer(1, 2.5)",
+                           "integer(1, 2",
+                           "sequence(9223372036854775807)",
+                           "float('a', 1)",
+                           "float(-1e308, 1e308)",
+                           "choice()",
+                           "choice(a)",
+                           "choice(rand())",
+                           "choice(date())",
+                           "uuid(1)",
+                           "list",
+                           "list(2, 1, uuid())",
+                           "list(1, 1001, uuid())",
+                           "list(1, 2, uuid()",
+                           "query(RETURN 1, 2)",
+                           "query(CREATE (n) RETURN 1)"}) {
     EXPECT_FALSE(ParseGenerator(text).ok()) << text;
   }
 }
@@ -50,12 +68,27 @@ TEST(ScriptTest, DirectivesInStringsAndBlockCommentsAreIgnored) {
       {first, "RETURN 2"}};
   const std::vector<Statement> script = CompileScript(file, ScriptKind::kStatements).value();
   ASSERT_EQ(script.size(), 2u);
-  EXPECT_FALSE(script[0].setup);
+  EXPECT_EQ(script[0].when, When::kDrawn);
   EXPECT_EQ(script[0].weight, 1u);
   EXPECT_TRUE(script[0].comparable);
   EXPECT_EQ(script[1].place, "f: line 8");
   EXPECT_EQ(script[1].weight, 3u);
   EXPECT_FALSE(script[1].comparable);
+}
+
+TEST(StatementTextTest, AShapeHasNoLiteralsAndNoGeneratedNames) {
+  EXPECT_EQ(ShapeOf("MATCH (n:T1700000001 {a: -1.5}) // x\nWHERE n.b IN [1, 'x'] SET n.c = true;"),
+            ShapeOf("MATCH (n:`T1700000002`{a:$a}) WHERE n.b IN [2] SET n.c = $other"));
+  EXPECT_NE(ShapeOf("MATCH (n) SET n.a = n.a - 1"), ShapeOf("MATCH (n) SET n.a = n.a + 1"));
+  EXPECT_NE(ShapeOf("CREATE (:A1)"), ShapeOf("CREATE (:A2)"));
+}
+
+TEST(StatementTextTest, FindsTheNamesOfTheGraph) {
+  EXPECT_THAT(GraphNamesIn("MATCH (a:A {k: v})-[r:`R 1`]->(b) WHERE b:B AND a.at.year > r.n "
+                           "AND a.at IS :: DATE RETURN apoc.coll.sum([]), {x: y}"),
+              ElementsAre("A", "B", "R 1", "at", "n"));
+  EXPECT_FALSE(Mentions("(:Orders), (:PreOrder)", "Order"));
+  EXPECT_TRUE(Mentions("(:Orders), (:Order)", "Order"));
 }
 
 TEST(SelectionTest, TextSurvivesParsing) {
@@ -73,10 +106,11 @@ TEST(ModelGraphTest, EvaluateReportsChangesAndUndoesThem) {
   ModelGraph model;
   model.Put(ElementId(1), graph::Node{ElementId(1), {"A"}, {}});
   model.KeepChanges();
-  EXPECT_THAT(model.Evaluate("MATCH (a) SET a.x = 1 CREATE (a)-[:R]->(:B)", {})->changes,
-              ElementsAre("new node (:B {})", "new relationship [:R {}] from node 1 to new node",
-                          "node 1 (:A {x: 1})"));
-  EXPECT_THAT(model.Evaluate("MATCH (a) DETACH DELETE a", {})->changes,
+  EXPECT_THAT(
+      DescribeChanges(model.Evaluate("MATCH (a) SET a.x = 1 CREATE (a)-[:R]->(:B)")->changes),
+      ElementsAre("new node (:B {})", "new relationship [:R {}] from node 1 to new node",
+                  "node 1 (:A {x: 1})"));
+  EXPECT_THAT(DescribeChanges(model.Evaluate("MATCH (a) DETACH DELETE a")->changes),
               ElementsAre("node 1 deleted"));
 }
 

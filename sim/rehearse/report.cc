@@ -4,7 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
+#include "core/cluster/api/moment.h"
+#include "sim/rehearse/value_text.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
@@ -37,21 +38,13 @@ std::string EntryLine(const Entry& entry) {
   const std::string outcome = !entry.answered       ? "no answer yet"
                               : entry.error.empty() ? "ok"
                                                     : entry.error;
-  return absl::StrCat(time, "request ", entry.number, ": ", entry.text, " -> ", outcome, "\n");
+  return absl::StrCat(
+      time, "request ", entry.number, ": ", entry.text, " -> ", outcome,
+      entry.commits > 1 ? absl::StrCat(", committed ", entry.commits, " times") : "", "\n");
 }
 
 bool IsStepOrFault(const Entry& entry) {
   return entry.kind == Entry::Kind::kStep || entry.kind == Entry::Kind::kFault;
-}
-
-// XML does not allow U+FFFE and U+FFFF, even as references.
-std::string XmlText(absl::string_view text) {
-  return absl::StrReplaceAll(text, {{"&", "&amp;"},
-                                    {"<", "&lt;"},
-                                    {">", "&gt;"},
-                                    {"\"", "&quot;"},
-                                    {"\xef\xbf\xbe", "\\ufffe"},
-                                    {"\xef\xbf\xbf", "\\uffff"}});
 }
 
 }  // namespace
@@ -61,6 +54,12 @@ std::string DescribeSystem(const System& system, Change change) {
   std::string text = absl::StrCat(
       "change: ", ChangeName(change), IsMigration(change) ? ", from a single node to " : ", on ",
       Counted(cluster.size(), "node"), " with ", Counted(cluster.shards, "shard"), "\n");
+  absl::StrAppend(
+      &text, "client: ",
+      system.client == ClientKind::kBolt
+          ? "a Neo4j driver, which runs a transaction again after a lost answer"
+          : "the C++ client, which commits exactly once; for a Neo4j driver, add --client bolt",
+      "\nclock: ", cluster::MomentTimeText(system.clock_unix_ms), "\n");
   if (!system.graph.has_value()) return text;
   const GraphSample& graph = *system.graph;
   absl::StrAppend(&text, "graph: ", Counted(graph.nodes, "node"), " and ",
@@ -69,6 +68,24 @@ std::string DescribeSystem(const System& system, Change change) {
   return absl::StrCat(text, ", sampled as ", Counted(graph.parts, "connected part"),
                       " of the snapshot's ", graph.file_nodes, " and ", graph.file_relationships,
                       "; --sample sets the size\n");
+}
+
+std::string InvariantGaps(const System& system) {
+  std::string words;
+  for (const Statement& statement : system.statements) {
+    words += WordsOf(statement.steps);
+    for (const auto& [name, generator] : statement.parameters) {
+      absl::StrAppend(&words, generator.query, " ");
+      for (const v1::Value& value : generator.values) words += ValueText(value) + " ";
+    }
+  }
+  for (const RecordedTransaction& recorded : system.recorded) words += WordsOf(recorded.steps);
+  std::vector<absl::string_view> texts = {words};
+  if (system.graph.has_value()) texts.emplace_back(system.graph->snapshot);
+  std::string gaps;
+  for (const std::string& gap : UnknownNames(system.invariants, texts))
+    absl::StrAppend(&gaps, "warning: ", gap, "\n");
+  return gaps;
 }
 
 std::string DescribeSize(const Timeline& timeline) {
@@ -95,6 +112,8 @@ void ClientReport::Add(uint64_t seed, const Timeline& timeline) {
     counts.succeeded += entry.error.empty();
     counts.effective += entry.effective;
     counts.compared += entry.compared;
+    counts.committed_again += entry.commits > 1;
+    if (counts.obstacle.empty()) counts.obstacle = entry.obstacle;
     if (entry.error.empty() || errors_[entry.error].count++ > 0) continue;
     errors_[entry.error].example =
         absl::StrCat("seed ", seed, ", ", entry.text, ": ", entry.message);
@@ -112,21 +131,54 @@ void ClientReport::Add(uint64_t seed, const Timeline& timeline) {
 
 std::string ClientReport::StatementTable() const {
   std::string table = "  Requests  Succeeded  Effective   Compared  Statement\n";
-  std::string warnings;
+  std::string notes;
   for (size_t i = 0; i < statements_.size(); ++i) {
     const Statement& statement = system_.statements[i];
     const StatementCounts& counts = statements_[i];
-    if (statement.setup) continue;
+    if (statement.when == When::kSetUp) continue;
     absl::StrAppendFormat(&table, "%10d %10d %10d %10d  %s\n", counts.sent, counts.succeeded,
                           counts.effective, counts.compared, statement.name);
-    if (counts.sent < kRequestsToWarn || counts.effective > 0) continue;
-    absl::StrAppend(&warnings, "warning: ", statement.place, ": the statement never ",
+    if (counts.compared * 10 < counts.succeeded * 9 && !counts.obstacle.empty()) {
+      absl::StrAppend(&notes, "not compared: ", statement.name, ": ", counts.obstacle, "\n");
+    }
+    if (counts.committed_again == 0) continue;
+    absl::StrAppend(
+        &notes, "warning: ", statement.place, ": ", Counted(counts.committed_again, "request"),
+        " committed a write again after a lost answer; make sure that this is harmless\n");
+  }
+  return table + notes;
+}
+
+bool ClientReport::HasTested() const {
+  bool writes = false;
+  bool has_read = false;
+  for (size_t i = 0; i < statements_.size(); ++i) {
+    const Statement& statement = system_.statements[i];
+    if (statement.is_command || statements_[i].sent == 0) continue;
+    if (statement.writes && statements_[i].effective > 0) return true;
+    writes |= statement.writes;
+    has_read |= statements_[i].effective > 0;
+  }
+  return has_read && !writes;
+}
+
+std::string ClientReport::Gaps() const {
+  std::string gaps =
+      HasTested() ? "" : "warning: nothing was tested, because the requests had no effect\n";
+  for (size_t i = 0; i < statements_.size(); ++i) {
+    const Statement& statement = system_.statements[i];
+    const StatementCounts& counts = statements_[i];
+    const bool was_due = counts.sent >= (statement.when == When::kOnce ? 1 : kRequestsToWarn) ||
+                         (statement.when == When::kThen && counts.sent == 0 &&
+                          statements_[i - 1].sent >= kRequestsToWarn);
+    if (!was_due || counts.effective > 0) continue;
+    absl::StrAppend(&gaps, "warning: ", statement.place, ": the statement never ",
                     counts.succeeded == 0 ? "succeeded"
                     : statement.writes    ? "changed the graph"
                                           : "returned a row",
                     "\n");
   }
-  return table + warnings;
+  return gaps;
 }
 
 std::string ClientReport::PauseLines() const {
@@ -146,30 +198,6 @@ std::string ClientReport::Text() const {
   const std::string retries = absl::StrJoin(retries_, ", ", absl::PairFormatter(" "));
   return absl::StrCat(text, "attempts that were retried: ", retries.empty() ? "none" : retries,
                       "\n");
-}
-
-std::string JunitXml(Change change, const std::vector<TestCase>& cases, const std::string& output) {
-  using Status = TestCase::Status;
-  const auto count = [&cases](Status status) {
-    return absl::c_count_if(cases, [status](const TestCase& one) { return one.status == status; });
-  };
-  const std::string suite = absl::StrCat("rehearse.", ChangeName(change));
-  std::string xml = absl::StrFormat(
-      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n"
-      "<testsuite name=\"%s\" tests=\"%d\" failures=\"%d\" errors=\"%d\">\n",
-      suite, cases.size(), count(Status::kFailed), count(Status::kUndecided));
-  for (const TestCase& one : cases) {
-    absl::StrAppendFormat(&xml, "<testcase classname=\"%s\" name=\"%s\">", suite, one.name);
-    if (one.status != Status::kPassed) {
-      const char* const tag = one.status == Status::kFailed ? "failure" : "error";
-      const std::string details = XmlText(one.details);
-      absl::StrAppendFormat(&xml, "<%s type=\"%s\" message=\"%s\">%s</%s>", tag, one.oracle,
-                            details.substr(0, details.find('\n')), details, tag);
-    }
-    xml += "</testcase>\n";
-  }
-  return absl::StrCat(xml, "<system-out>", XmlText(output),
-                      "</system-out>\n</testsuite>\n</testsuites>\n");
 }
 
 }  // namespace graphdb::sim::rehearse

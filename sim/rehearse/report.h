@@ -15,6 +15,8 @@
 namespace graphdb::sim::rehearse {
 
 std::string DescribeSystem(const System& system, Change change);
+// Warnings about names that only the invariants have.
+std::string InvariantGaps(const System& system);
 // For example "1 fault and 2 requests".
 std::string DescribeSize(const Timeline& timeline);
 // One line for each step and fault, and for each request if there are few.
@@ -28,6 +30,10 @@ class ClientReport {
       : system_(system), statements_(system.statements.size()) {}
 
   void Add(uint64_t seed, const Timeline& timeline);
+  // Whether a statement has changed the graph or, if none of them writes, has returned a row.
+  bool HasTested() const;
+  // A line for each reason why the rehearsal may have passed without testing something.
+  std::string Gaps() const;
   std::string Text() const;
 
  private:
@@ -36,6 +42,8 @@ class ClientReport {
     uint64_t succeeded = 0;
     uint64_t effective = 0;
     uint64_t compared = 0;
+    std::string obstacle;  // the first reason why one was not compared
+    uint64_t committed_again = 0;
   };
   struct ErrorCounts {
     uint64_t count = 0;
@@ -53,15 +61,5 @@ class ClientReport {
   Duration longest_pause_;
   std::string longest_pause_context_;
 };
-
-struct TestCase {
-  enum class Status : uint8_t { kPassed, kFailed, kUndecided };
-
-  std::string name;
-  Status status = Status::kPassed;
-  std::string oracle;
-  std::string details;
-};
-std::string JunitXml(Change change, const std::vector<TestCase>& cases, const std::string& output);
 
 }  // namespace graphdb::sim::rehearse

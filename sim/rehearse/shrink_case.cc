@@ -43,8 +43,9 @@ class CaseShrinker {
     for (uint32_t number = 1; best_.result.oracle == "check" && number <= most; ++number) {
       if (Selects(best_.run.*field, number)) numbers.push_back(number);
     }
+    std::set<uint32_t> seen;  // the transactions of a flow have one number
     for (const Entry& entry : DecodeTimeline(best_.result.attachment)) {
-      if (entry.kind == kind) numbers.push_back(entry.number);
+      if (entry.kind == kind && seen.insert(entry.number).second) numbers.push_back(entry.number);
     }
     return numbers;
   }

@@ -2,7 +2,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/migrate/transfer/importer.h"
+#include "core/cluster/node/node.h"
+#include "sim/client/import_file.h"
 #include "sim/deployment/server_setup.h"
 #include "sim/procedures/drills/membership_answers.h"
 
@@ -26,6 +27,8 @@ void Configure(const Layout& layout, cluster::NodeOptions* node) {
   node->adjacency_cache_lists = given.adjacency_cache_lists.value_or(server.adjacency_cache_lists);
   node->node_cache_bytes = given.node_cache_bytes.value_or(server.node_cache_bytes);
   node->memory_budget_bytes = given.memory_budget_bytes.value_or(server.memory_budget_bytes);
+  node->statement_memory_bytes =
+      given.statement_memory_bytes.value_or(server.statement_memory_bytes);
   node->holds.retention = given.hold_retention.value_or(server.holds.retention);
   node->holds.lease = given.hold_lease.value_or(server.holds.lease);
   node->holds.budget_bytes = given.hold_budget_bytes.value_or(server.holds.budget_bytes);
@@ -62,12 +65,15 @@ Deployment::Setup Site::SetupOf(Side side) {
   options.founder = given.founder + 1;
   options.replication_factor = given.standalone ? 0 : given.replication_factor;
   options.version = shard::kNewestClusterVersion - (run_.change == Change::kUpgrade ? 1 : 0);
-  Deployment::Setup setup = ServerSetup(
-      side, options, &network_, [&given](cluster::NodeOptions* node) { Configure(given, node); });
+  Deployment::Setup setup =
+      ServerSetup(side, options, &network_, system_.clock_unix_ms,
+                  [&given](cluster::NodeOptions* node) { Configure(given, node); });
   setup.factory = [this, side, nodes = setup.factory](const ProgramOptions& program,
                                                       env::Env& env) {
-    return side == Side::kCluster && restore_ ? MakeRestoreProgram(&*restore_, env)
-                                              : nodes(program, env);
+    if (side == Side::kCluster && restore_) return MakeRestoreProgram(&*restore_, env);
+    std::unique_ptr<Program> node = nodes(program, env);
+    node->cluster_node()->SetStatementListener(std::bind_front(&Executions::Add, &executions_));
+    return node;
   };
   return setup;
 }
@@ -129,17 +135,7 @@ bool Site::AwaitPlacement() {
 }
 
 bool Site::Import(Side side, const std::string& file) {
-  return Repeat("an import to finish", [&] {
-    const auto run = static_cast<uint64_t>(deployment_.now().nanoseconds());
-    migrate::Importer importer(terminals_.CallTo(side), {.run = run});
-    migrate::SnapshotReader reader(&importer);
-    absl::Status status = reader.Feed(file);
-    if (status.ok()) status = reader.Finish().status();
-    if (status.ok() || absl::IsCancelled(importer.cluster_error())) return status.ok();
-    return deployment_.Fail(Violation{"import",
-                                      absl::StrCat("a valid file was refused: ", status.message()),
-                                      WithValues("OK", status.ToString())});
-  });
+  return ImportFile(deployment_, terminals_.first(), terminals_.CallTo(side), file);
 }
 
 bool Site::Restore(std::string file, bool incremental) {

@@ -17,6 +17,7 @@
 #include "sim/procedures/live/live_history.h"
 #include "sim/procedures/live/migration_watch.h"
 #include "sim/procedures/live/terminals.h"
+#include "sim/rehearse/executions.h"
 #include "sim/rehearse/plan.h"
 #include "sim/rehearse/timeline.h"
 #include "sim/world/restore_program.h"
@@ -39,6 +40,11 @@ class Site {
   MigrationWatch& watch() { return watch_; }
   Proxies& proxies() { return proxies_; }
   Terminals& terminals() { return terminals_; }
+  Executions& executions() { return executions_; }
+
+  // Meanwhile the connection of a driver breaks just before the answer to its commit.
+  void LoseCommitsFor(Duration time) { loses_commits_until_ = deployment_.now() + time; }
+  bool LosesCommits() { return deployment_.now() < loses_commits_until_; }
 
   // The timeline's clock starts here.
   void BeginLoad() { load_began_ = deployment_.now(); }
@@ -70,6 +76,8 @@ class Site {
   const System& system_;
   const Case& run_;
   std::optional<RestoreJob> restore_;  // set while the founder's machine runs the command
+  Executions executions_;
+  Duration loses_commits_until_;
   Deployment deployment_;
   RemoteNetwork network_{deployment_, {}};
   LiveHistory history_;

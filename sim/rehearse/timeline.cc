@@ -15,7 +15,7 @@ template <typename AnEntry, typename Visit>
 void VisitFields(AnEntry& e, Visit visit) {
   const auto each = [&](auto&... fields) { (visit(fields), ...); };
   each(e.kind, e.number, e.at, e.text, e.statement, e.completed, e.error, e.message, e.answered,
-       e.writes, e.effective, e.unavailable, e.compared);
+       e.writes, e.effective, e.unavailable, e.compared, e.obstacle, e.commits);
 }
 
 }  // namespace

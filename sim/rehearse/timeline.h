@@ -29,9 +29,11 @@ struct Entry {
   std::string message = {};
   bool answered = false;
   bool writes = false;
-  bool effective = false;    // it committed a write or, if it only reads, returned a row
-  bool unavailable = false;  // it failed for a reason other than the statement or the data
-  bool compared = false;     // with the model
+  bool effective = false;     // it committed a write or, if it only reads, returned a row
+  bool unavailable = false;   // it failed for a reason other than the statement or the data
+  bool compared = false;      // with the model
+  std::string obstacle = {};  // why the model could not confirm it
+  uint64_t commits = 0;       // of all its attempts
 };
 
 using Timeline = std::vector<Entry>;  // ordered by `at`

@@ -4,7 +4,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/cluster/node/node.h"
 #include "core/storage/keys.h"
+#include "sim/client/import_file.h"
 #include "sim/deployment/server_setup.h"
 
 namespace graphdb::sim {
@@ -56,20 +58,20 @@ ServedDeployment::~ServedDeployment() {
 }
 
 Deployment::Setup ServedDeployment::SetupOf(Side side, const ServeSettings& settings) {
-  Deployment::Setup setup = ServerSetup(side, ServedOptions(settings.seed, side), &network_);
-  const int64_t offset_ms = settings.clock_unix_ms - ClockModel().wall_unix_ms_at_start;
-  setup.factory = [nodes = setup.factory, offset_ms](const ProgramOptions& options, env::Env& env) {
-    static_cast<SimClock&>(env.clock).StepWall(offset_ms);
-    return nodes(options, env);
-  };
-  return setup;
+  return ServerSetup(side, ServedOptions(settings.seed, side), &network_, settings.clock_unix_ms);
 }
 
-bool ServedDeployment::Start() {
+bool ServedDeployment::Start(absl::string_view snapshot) {
   const std::string source = Host::Node(Side::kSource, 0).address();
   const v1::ClientRequest start = AdminCommand("migrate { start: '" + source + "' }");
-  if (!deployment_.Form() || !RunCommand(start) || !RunCommand(SwitchTo(Side::kCluster)))
+  if (!deployment_.Form()) return false;
+  const Attempts on_source{.side = Side::kSource};
+  if (!snapshot.empty() &&
+      !(ImportFile(deployment_, operator_, operator_.AdminCall(on_source), std::string(snapshot)) &&
+        operator_.Require(CypherCommand("CALL db.awaitIndexes()"), on_source))) {
     return false;
+  }
+  if (!RunCommand(start) || !RunCommand(SwitchTo(Side::kCluster))) return false;
   migrate::WriteProxyOptions options;
   options.primary = {source};
   for (const Host host : network_.NodesOf(Side::kCluster)) options.shadow.push_back(host.address());
@@ -85,8 +87,18 @@ bool ServedDeployment::RunCommand(const v1::ClientRequest& command) {
   return Succeeded(operator_.Ask(command, UntilAccepted()));
 }
 
-std::string ServedDeployment::Strike(CommitFault fault) {
-  calm_ = false;
+ShardId ServedDeployment::ChooseShard(bool at_gateway) {
+  World& world = deployment_.outside();
+  for (uint16_t shard = 0; at_gateway && shard < kServedShards; ++shard) {
+    Program* const leader = world.program(world.LeaderOf(ShardId(shard)).value_or(NodeId(0)));
+    if (leader != nullptr && leader->cluster_node()->memory().open_transactions > 0)
+      return ShardId(shard);
+  }
+  return ShardId(static_cast<uint16_t>(random_.Below(kServedShards)));
+}
+
+std::string ServedDeployment::Strike(CommitFault fault, bool at_gateway) {
+  calm_ = has_struck_ = false;
   if (fault == CommitFault::kCutover) {
     RollBackAndCutOver();
     return "the live migration is rolled back and cut over again";
@@ -97,7 +109,7 @@ std::string ServedDeployment::Strike(CommitFault fault) {
     PlayAndEnd(action, FaultKind::kRestart, "all nodes are started again");
     return "all nodes lose power";
   }
-  const ShardId shard(static_cast<uint16_t>(random_.Below(kServedShards)));
+  const ShardId shard = ChooseShard(at_gateway);
   const std::optional<NodeId> leader = deployment_.outside().LeaderOf(shard);
   action.target.node = leader.value_or(NodeId(0));
   const std::string name = NodeName(action.target.node);
@@ -121,6 +133,7 @@ void ServedDeployment::RollBackAndCutOver() {
   };
   operator_.AskThen(SwitchTo(Side::kSource), UntilAccepted(), [this, cut_over](const CallResult&) {
     say_("the single node is the primary");
+    has_struck_ = true;
     deployment_.After(Duration::Milliseconds(random_.Between(20, 200)), "serve.command", cut_over);
   });
 }
@@ -128,6 +141,7 @@ void ServedDeployment::RollBackAndCutOver() {
 void ServedDeployment::PlayAndEnd(FaultAction fault, FaultKind end, std::string ended) {
   fault.at = random_.UniformDuration(kCommitTime);
   deployment_.outside().Play({fault});
+  deployment_.After(kCommitTime, "serve.struck", [this] { has_struck_ = true; });
   fault.kind = end;
   // Longer than an election takes.
   deployment_.After(Duration::Milliseconds(random_.Between(1'200, 2'000)), "serve.recover",

@@ -28,8 +28,8 @@ class ServedDeployment {
   ServedDeployment(const ServeSettings& settings, std::function<void(const std::string&)> say);
   ~ServedDeployment();
 
-  // Steps until the cluster is the primary and the proxy runs.
-  bool Start();
+  // Steps until the cluster is the primary and the proxy runs. `snapshot` may be empty.
+  bool Start(absl::string_view snapshot);
   // Ends the faults, and compares the replicas and the two sides.
   bool CheckAtRest();
 
@@ -40,12 +40,15 @@ class ServedDeployment {
   // Whether the last fault has ended.
   bool calm() const { return calm_; }
   // Begins a fault of the cluster within the time that a commit takes, and describes it. Requires
-  // calm().
-  std::string Strike(CommitFault fault);
+  // calm(). With `at_gateway`, it prefers a leader on which a transaction is open.
+  std::string Strike(CommitFault fault, bool at_gateway);
+  // Whether the last fault has taken effect.
+  bool has_struck() const { return has_struck_; }
 
  private:
   Deployment::Setup SetupOf(Side side, const ServeSettings& settings);
   bool RunCommand(const v1::ClientRequest& command);
+  ShardId ChooseShard(bool at_gateway);
   void RollBackAndCutOver();
   void PlayAndEnd(FaultAction fault, FaultKind end, std::string ended);
   bool CompareSides();
@@ -59,6 +62,7 @@ class ServedDeployment {
   Operator operator_{deployment_, kFirstTerminal, &network_};
   std::optional<ProxyProcess> proxy_;
   bool calm_ = true;
+  bool has_struck_ = false;
 };
 
 }  // namespace graphdb::sim

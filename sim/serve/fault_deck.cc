@@ -4,14 +4,25 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 
 namespace graphdb::sim {
+namespace {
 
-const char* CommitFaultName(CommitFault fault) {
-  constexpr std::array kNames = {"lost-answer", "lost-request",    "leader-crash",
-                                 "cutover",     "leader-isolated", "power-loss"};
-  return kNames[static_cast<size_t>(fault)];
+constexpr std::array kFaultNames = {"lost-answer",     "lost-request", "leader-crash", "cutover",
+                                    "leader-isolated", "power-loss",   "conflict"};
+
+}  // namespace
+
+const char* CommitFaultName(CommitFault fault) { return kFaultNames[static_cast<size_t>(fault)]; }
+
+std::optional<CommitFault> ParseCommitFault(absl::string_view name) {
+  const auto* const found = absl::c_find(kFaultNames, name);
+  if (found == kFaultNames.end()) return std::nullopt;
+  return static_cast<CommitFault>(found - kFaultNames.begin());
 }
+
+std::string CommitFaultNames() { return absl::StrJoin(kFaultNames, ", "); }
 
 FaultDeck::FaultDeck(uint64_t seed, FaultLevel level)
     : level_(level), random_(StreamSeed(seed, "serve.deck", 0)), commits_to_skip_(DrawGap()) {}

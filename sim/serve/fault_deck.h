@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/env/random.h"
@@ -23,8 +24,12 @@ enum class CommitFault : uint8_t {
   // Only at FaultLevel::kHarsh.
   kLeaderIsolated,
   kPowerLoss,
+  kConflict,  // The deck never deals it.
 };
 const char* CommitFaultName(CommitFault fault);
+std::optional<CommitFault> ParseCommitFault(absl::string_view name);
+// For a message.
+std::string CommitFaultNames();
 
 class FaultDeck {
  public:

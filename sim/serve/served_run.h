@@ -15,11 +15,10 @@
 #include <memory>
 #include <string>
 
-#include "core/cypher/api/plan_cache.h"
 #include "sim/bolt/connection.h"
 #include "sim/serve/deployment.h"
-#include "sim/serve/fault_deck.h"
 #include "sim/serve/input.h"
+#include "sim/serve/traffic.h"
 
 namespace graphdb::sim {
 
@@ -32,7 +31,7 @@ class ServedRun {
     bool logs_statements = false;
   };
 
-  ServedRun(const ServeSettings& settings, Output output);
+  ServedRun(const ServeSettings& settings, Output output, TestHooks hooks = {});
   ~ServedRun();
 
   // Forms the deployment. The times below count from the end of this call.
@@ -43,6 +42,9 @@ class ServedRun {
   // Closes all connections and runs the final oracles.
   RunResult Finish();
 
+  // After Finish, the source has the whole graph and answers queries.
+  Deployment& deployment() { return served_.deployment(); }
+  const Traffic& traffic() const { return traffic_; }
   Duration now() const { return now_; }
   uint64_t trace_hash() const { return loop_.trace_hash().value(); }
   // Whether an oracle has failed.
@@ -57,7 +59,6 @@ class ServedRun {
  private:
   struct Client {
     std::shared_ptr<BoltConnection> connection;
-    std::string last_write;  // the statement of the present transaction; empty if it only reads
     bool closed = false;
   };
 
@@ -66,22 +67,14 @@ class ServedRun {
   void Write(uint64_t id, std::string bytes);
   void Close(uint64_t id);
   void Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply, bolt::Backlog backlog);
-  void NoteRequest(uint64_t id, const v1::ClientRequest& request);
-  bolt::Reply LoseAnswer(uint64_t id, bolt::Reply reply);
-  bolt::Reply Observe(uint64_t id, bool commits, bolt::Reply reply);
-  void NoteFault(uint64_t id, CommitFault fault, absl::string_view what);
   void Log(const std::string& text) const;
-  void LogStep(uint64_t id, absl::string_view text) const;
 
   const ServeSettings settings_;
   const Output output_;
-  FaultDeck deck_;
-  cypher::PlanCache plans_;
+  const absl::string_view snapshot_;
   uint64_t connections_ = 0;
-  uint64_t statements_ = 0;
-  uint64_t commits_ = 0;
-  std::map<std::string, uint64_t> faults_;
   ServedDeployment served_;
+  Traffic traffic_;
   EventLoop& loop_;
   Duration origin_;
   Duration now_;

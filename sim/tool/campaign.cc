@@ -72,7 +72,7 @@ bool SendResult(const RunResult& result, uint32_t flags) {
   result.seed = g_worker_seed;
   result.verdict = RunResult::Verdict::kViolation;
   result.oracle = "memory";
-  result.message = MemoryMessage();
+  result.message = MemoryMessage(g_worker_options->memory_mb);
   SendResult(result, kLast);
   _exit(1);
 }
@@ -124,7 +124,7 @@ std::string TellBeforeDeath() {
   g_worker_options = &options;
   SetCheckContext(&TellBeforeDeath);
   WatchForHangs();
-  LimitMemory(kRunMemoryMbMax, &EndOfMemory);
+  LimitMemory(options.memory_mb, &EndOfMemory);
   char seed[8];
   while (ReadAll(in, seed, sizeof(seed))) {
     g_worker_seed = LoadFixed64(seed);

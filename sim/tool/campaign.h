@@ -19,6 +19,7 @@
 
 #include "core/base/check.h"
 #include "sim/run/run.h"
+#include "sim/tool/memory_limit.h"
 
 namespace graphdb::sim {
 
@@ -26,6 +27,7 @@ struct CampaignOptions {
   std::vector<uint64_t> seeds;  // in the order in which they are run and reported
   uint32_t jobs = 1;
   uint32_t seed_timeout_s = 600;
+  uint32_t memory_mb = kRunMemoryMbMax;  // of each worker
   // A new process has its free blocks in order again, which saves more than its start costs.
   uint32_t seeds_per_worker = 64;
   // Where a worker is when a check fails, for its message; null: in the present run.

@@ -31,8 +31,10 @@ absl::Status Unknown(absl::string_view kind, absl::string_view word,
 absl::Status Unexpected(const CommandSpec& command, const std::string& word) {
   const std::string program = absl::StrCat("graphdb-sim ", command.name);
   if (!absl::StartsWith(word, "-")) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "unexpected argument '", absl::Utf8SafeCEscape(word), "'; see '", program, " --help'"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("unexpected argument '", absl::Utf8SafeCEscape(word),
+                     command.name == "test" ? "'; the command must follow --; see '" : "'; see '",
+                     program, " --help'"));
   }
   std::vector<std::string> known = {"--help"};
   for (const OptionSpec& option : command.options) {
@@ -131,11 +133,16 @@ absl::StatusOr<CommandLine> ParseCommandLine(std::vector<std::string> args) {
     args.erase(args.begin());
     args.emplace_back("--help");
   }
-  const auto between =
-      args[0] == "diverge" ? std::find(args.begin(), args.end(), "--") : args.end();
+  const auto between = args[0] == "diverge" || args[0] == "test"
+                           ? std::find(args.begin(), args.end(), "--")
+                           : args.end();
   GRAPHDB_ASSIGN_OR_RETURN(CommandLine line, Parse({args.begin(), between}));
   line.second_run = line.options;
   if (between == args.end() || !line.text.empty()) return line;
+  if (args[0] == "test") {
+    line.user_command.assign(between + 1, args.end());
+    return line;
+  }
   *between = args[0];
   GRAPHDB_ASSIGN_OR_RETURN(CommandLine second, Parse({between, args.end()}));
   line.text = std::move(second.text);

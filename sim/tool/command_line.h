@@ -24,6 +24,7 @@ struct CommandLine {
   std::string command;
   GivenOptions options;
   GivenOptions second_run;  // For diverge: the options after "--", or else the same options again.
+  std::vector<std::string> user_command;  // For test: the words after "--".
 };
 
 // `args` excludes the program's name. Returns InvalidArgument, with a suggestion where one is

@@ -61,6 +61,40 @@ std::vector<OptionSpec> OptionsOfARun(const std::vector<OptionSpec>& own) {
   return options;
 }
 
+CommandSpec Test() {
+  return {
+      "test",
+      "Run your application's tests under faults, and find its retry bugs",
+      {
+          {"--seeds", "A..B", "Repeat each case with these seeds (default: 1, and 2 where useful)"},
+          {"--seed", "N", "Use only this seed"},
+          {"--invariants", "FILE", "Cypher script with queries that must return no rows"},
+          {"--snapshot", "FILE", "Snapshot or export to start from (default: an empty graph)"},
+          {"--junit", "FILE", "Write a JUnit XML report"},
+          {"--faults", "LIST",
+           "none, or a list (default: lost-answer,conflict,leader-crash,cutover)"},
+          {"--only", "KIND", "Aim only at this kind of transaction; may be repeated"},
+          {"--skip", "KIND", "Do not aim at this kind; may be repeated"},
+          {"--ignore-property", "NAME", "A retry may change this property again; may be repeated"},
+          {"--auto-commit", "", "Also aim at auto-commit statements that write"},
+          {"--strict", "", "Count warnings as failures"},
+          {"--fail-fast", "", "Stop at the first failure"},
+          {"--timeout", "S", "Stop a run after S seconds (default: 600 for the first run)"},
+          {"--bolt", "ADDRESS", "Listen on HOST:PORT (default: a free port on loopback)"},
+          {"--record", "FILE", "Save the first run, for rehearse --recording"},
+          {"--verbose", "", "Print each statement, and the output of the command"},
+      },
+      R"(The command follows --. It gets NEO4J_URI, NEO4J_USERNAME and NEO4J_PASSWORD, and a new database
+for each run. It runs once without faults, and then once for each kind of transaction and each fault.
+
+Examples:
+  graphdb-sim test -- npm test
+  graphdb-sim test --seeds 1..3 --invariants rules.cypher --junit report.xml -- pytest tests/orders
+
+Exit status: 0 passed; 1 the command failed, an invariant broke or a retry took effect twice;
+2 usage error, or the run without faults failed or tested nothing.)"};
+}
+
 CommandSpec Rehearse() {
   return {
       "rehearse",
@@ -69,9 +103,13 @@ CommandSpec Rehearse() {
           {"--change", "CHANGE",
            "standard-migration, live-migration, upgrade, add-node, replace-node or none"},
           {"--statements", "FILE", "Cypher script with the statements that clients run"},
+          {"--recording", "FILE", "Take them from a recording of test or serve instead"},
+          {"--client", "KIND", "grpc (default) for the C++ client, or bolt for a Neo4j driver"},
+          {"--strict", "", "Fail if a statement or an invariant has tested nothing"},
+          {"--clock", "TIME", "Time at the start (default: that of the snapshot file)"},
           {"--invariants", "FILE", "Cypher script with queries that must return no rows"},
           {"--snapshot", "FILE", "Snapshot or export to start from (default: an empty graph)"},
-          {"--sample", "N", "Most nodes and relationships to take from it (default: 5000)"},
+          {"--sample", "N", "Most nodes and relationships to take, or all (default: 5000)"},
           {"--config", "FILE", "Config file of a node; may be repeated"},
           {"--bundle", "FILE",
            "Take the nodes, settings and outages from `graphdb-cli debug bundle`"},
@@ -80,7 +118,7 @@ CommandSpec Rehearse() {
           {"--junit", "FILE", "Write a JUnit XML report"},
           {"--faults", "LIST", "Faults to inject: all (default), none or numbers such as 2,5-7"},
           {"--requests", "LIST", "Requests to send, in the same form"},
-          {"--shrink", "S", "Seconds for shrinking the first failure (default: 30)"},
+          {"--shrink", "S", "CPU seconds for shrinking the first failure (default: 30)"},
           {"--fail-fast", "", "With --seeds: stop at the first failure"},
           {"--log", "LEVEL", "With --seed: trace to print: none (default), short or full"},
           {"--jobs", "N", kJobsHelp},
@@ -90,16 +128,19 @@ CommandSpec Rehearse() {
           {"--force", "", "Run even if --at names another commit"},
           {"--commit", "HASH", kCommitHelp},
       },
-      R"help(Comments above a statement control how it runs:
+      R"help(Comments above a statement control how it runs. :begin and :commit enclose a
+transaction, in which the columns of a statement become parameters of the later ones.
   // @setup                once, before the load
+  // @once                 once, during the change
+  // @then                 after the one above it, with its parameters and columns
   // @name TEXT            its name in the report
   // @weight N             its relative frequency (default: 1)
   // @unchecked            its results are not compared with the model
-  // @param x = GENERATOR  integer(1, 9), float(0, 1), choice('a', 'b'), sequence(1000), uuid()
-                           or query(MATCH (p:Person) RETURN p.id)
+  // @param x = GENERATOR  integer(1, 9), float(0, 1), choice('a', 'b'), sequence(1000), uuid(),
+                           query(MATCH (p:Person) RETURN p.id) or list(1, 5, GENERATOR)
 
 Examples:
-  graphdb-sim rehearse --change upgrade --statements app.cypher --seeds 1..20
+  graphdb-sim rehearse --change upgrade --statements app.cypher --client bolt --strict --seeds 1..20
   graphdb-sim rehearse --change none --statements app.cypher --snapshot graph.json --seed 1
   graphdb-sim rehearse --bundle incident.json
 
@@ -304,8 +345,8 @@ Exit status: 0 linearizable, 1 not linearizable, 2 usage error, 3 unknown.)"};
 }  // namespace
 
 std::vector<CommandSpec> Commands() {
-  return {Rehearse(), Serve(),  Run(),     Explore(), Migrate(), Explain(),
-          Shrink(),   Bisect(), Diverge(), Mutants(), Exhaust(), Check()};
+  return {Test(),   Rehearse(), Serve(),   Run(),     Explore(), Migrate(), Explain(),
+          Shrink(), Bisect(),   Diverge(), Mutants(), Exhaust(), Check()};
 }
 
 std::string ProgramFooter() {

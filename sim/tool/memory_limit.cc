@@ -38,8 +38,8 @@ void LimitMemory(uint32_t mb_max, void (*end)()) {
 #endif
 }
 
-std::string MemoryMessage() {
-  return absl::StrCat("the run needs more than ", kRunMemoryMbMax, " MB of memory");
+std::string MemoryMessage(uint32_t mb_max) {
+  return absl::StrCat("the run needs more than ", mb_max, " MB of memory");
 }
 
 }  // namespace graphdb::sim

@@ -17,6 +17,6 @@ inline constexpr uint32_t kRunMemoryMbMax = 2'048;
 void LimitMemory(uint32_t mb_max, void (*end)());
 
 // What is said of such a run, whose oracle is `memory`.
-std::string MemoryMessage();
+std::string MemoryMessage(uint32_t mb_max = kRunMemoryMbMax);
 
 }  // namespace graphdb::sim

@@ -1,24 +1,25 @@
 #include "sim/tool/rehearse_command.h"
 
-#include <cstdio>
-#include <filesystem>
-#include <fstream>
+#include <sys/stat.h>
+
+#include <algorithm>
 #include <utility>
 
-#include "absl/algorithm/container.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/api/moment.h"
 #include "sim/env/trace_hash.h"
+#include "sim/rehearse/junit.h"
+#include "sim/rehearse/recorded_workload.h"
 #include "sim/rehearse/rehearsal.h"
 #include "sim/rehearse/report.h"
 #include "sim/rehearse/shrink_case.h"
-#include "sim/tool/arguments.h"
 #include "sim/tool/campaign.h"
-#include "sim/tool/option_reader.h"
+#include "sim/tool/rehearse_arguments.h"
 #include "sim/tool/replay_line.h"
+#include "sim/tool/serving.h"
 #include "sim/tool/user_files/user_files.h"
+#include "sim/tool/user_output.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace graphdb::sim {
@@ -26,108 +27,17 @@ namespace rehearse {
 namespace {
 
 constexpr uint32_t kDefaultSampleElements = 5'000;
-constexpr uint32_t kSampleElementsMax = 100'000;
-constexpr uint32_t kDefaultShrinkSeconds = 30;
-constexpr uint32_t kShrinkSecondsLimit = 86'400;
+// Up to this size, the whole graph replaces a default sample on which the setup fails.
+constexpr uint64_t kFallbackElementsMax = 100'000;
+// All replicas and oracles together take less for a node or relationship with a few properties.
+constexpr uint64_t kElementsPerMegabyte = 20;
 constexpr uint64_t kFailuresPrintedMax = 3;
 
-struct RehearseArguments {
-  Arguments common;  // the options that `run` has too
-  Case run;
-  std::string statements;
-  std::string invariants;
-  std::string snapshot;
-  std::string bundle;
-  std::vector<std::string> configs;
-  std::string junit;
-  uint32_t sample = kDefaultSampleElements;
-  uint32_t shrink_seconds = kDefaultShrinkSeconds;
-};
-
-absl::Status TakeRehearseOption(const std::string& option, const std::string& value,
-                                RehearseArguments* out) {
-  const auto number = [&](uint32_t low, uint32_t high, uint32_t* field) {
-    if (absl::SimpleAtoi(value, field) && *field >= low && *field <= high) return absl::OkStatus();
-    return Expected(option, value, absl::StrCat("a number from ", low, " to ", high));
-  };
-  const auto selection = [&](uint32_t high, Selection* field) {
-    if (ParseSelection(value, high, field)) return absl::OkStatus();
-    return Expected(option, value,
-                    absl::StrCat("all, none or numbers from 1 to ", high, " such as 2,5-7"));
-  };
-  if (option == "--sample") return number(1, kSampleElementsMax, &out->sample);
-  if (option == "--shrink") return number(0, kShrinkSecondsLimit, &out->shrink_seconds);
-  if (option == "--faults") return selection(kFaultsMax, &out->run.faults);
-  if (option == "--requests") return selection(kRequestsMax, &out->run.requests);
-  if (option == "--change") {
-    const auto name = absl::c_find(kChangeNames, value);
-    out->run.change = static_cast<Change>(name - kChangeNames);
-    if (name != std::end(kChangeNames)) return absl::OkStatus();
-    return Expected(option, value, "one of " + absl::StrJoin(kChangeNames, ", "));
-  }
-  if (value.empty()) return Expected(option, value, "the name of a file");
-  std::string& path = option == "--statements"   ? out->statements
-                      : option == "--invariants" ? out->invariants
-                      : option == "--snapshot"   ? out->snapshot
-                      : option == "--bundle"     ? out->bundle
-                      : option == "--junit"      ? out->junit
-                                                 : out->configs.emplace_back();
-  if (std::exchange(path, value).empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(option + " may be given only once");
-}
-
-GivenOptions InputFilesOf(const RehearseArguments& arguments) {
-  GivenOptions files = {{"--statements", arguments.statements},
-                        {"--invariants", arguments.invariants},
-                        {"--snapshot", arguments.snapshot},
-                        {"--bundle", arguments.bundle}};
-  for (const std::string& path : arguments.configs) files.push_back({"--config", path});
-  std::erase_if(files, [](const GivenOption& file) { return file.value.empty(); });
-  return files;
-}
-
-absl::StatusOr<RehearseArguments> ParseRehearseArguments(const GivenOptions& args) {
-  RehearseArguments out;
-  const std::set<std::string> own = {"--change", "--statements", "--invariants", "--snapshot",
-                                     "--config", "--junit",      "--sample",     "--shrink",
-                                     "--faults", "--requests",   "--bundle"};
-  const auto take = [&out](const std::string& option, const std::string& value) {
-    return TakeRehearseOption(option, value, &out);
-  };
-  GRAPHDB_ASSIGN_OR_RETURN(GivenOptions others, TakeOptions(args, own, take));
-  others.insert(others.begin(), {{"--swarm", ""}, {"--log", "none"}});
-  const auto is_seed = [](const GivenOption& given) {
-    return given.name.starts_with("--seed") && given.name != "--seed-timeout";
-  };
-  if (!out.bundle.empty() && absl::c_none_of(args, is_seed)) others.push_back({"--seeds", "1..10"});
-  GRAPHDB_ASSIGN_OR_RETURN(out.common, ParseArguments("run", others));
-  Arguments& common = out.common;
-  const bool has_change =
-      absl::c_any_of(args, [](auto& given) { return given.name == "--change"; });
-  if (out.bundle.empty() &&
-      (!has_change || out.statements.empty() || !(common.many || common.seed_given))) {
-    return absl::InvalidArgumentError(
-        "rehearse requires --change, --statements and --seeds, or --bundle; see "
-        "'graphdb-sim rehearse --help'");
-  }
-  if (common.many && common.log != LogDetail::kNone) {
-    return absl::InvalidArgumentError("--log requires a single --seed");
-  }
-  for (const GivenOption& file : InputFilesOf(out)) {
-    std::error_code missing;
-    if (!std::filesystem::equivalent(file.value, out.junit, missing)) continue;
-    return Expected("--junit", out.junit, "a file other than that of " + file.name);
-  }
-  if (!common.many) common.first_seed = common.last_seed = common.seed;
-  common.commit = CommitOr(common.commit);
-  out.run.mutant = common.mutant;
-  GRAPHDB_RETURN_IF_ERROR(CheckCommit(common));
-  return out;
-}
-
-void PrintEscaped(absl::string_view text) {
-  std::fputs(Printable(text).c_str(), stdout);
-  std::fflush(stdout);
+// A snapshot does not say when it was taken, but nothing in it was written after its file.
+int64_t TimeOfFile(const std::string& path) {
+  struct stat file{};
+  if (stat(path.c_str(), &file) != 0) return kDefaultClockUnixMs;
+  return std::max(kDefaultClockUnixMs, (int64_t{file.st_mtime} + 1) * 1000);
 }
 
 std::string FailureText(const RunResult& result) {
@@ -141,28 +51,61 @@ class RehearseCommand {
 
   // An error means bad usage or bad input.
   absl::StatusOr<int> Main() {
-    GRAPHDB_ASSIGN_OR_RETURN(const std::string head, Load());
-    // This finds a bad path early, and an interrupted rehearsal leaves no outdated report.
-    GRAPHDB_RETURN_IF_ERROR(WriteJunit(""));
-    PrintEscaped(head);
+    GRAPHDB_RETURN_IF_ERROR(Load());
+    GRAPHDB_RETURN_IF_ERROR(WriteJunit(arguments_.junit, ""));
     ClientReport clients(system_);
-    GRAPHDB_RETURN_IF_ERROR(RunSeeds(&clients));
-    PrintEscaped(clients.Text());
+    absl::Status status = RunSeeds(&clients);
+    if (!status.ok() && MayTakeWholeGraph()) {
+      arguments_.sample = kWholeGraph;
+      GRAPHDB_RETURN_IF_ERROR(Load());
+      status = RunSeeds(&clients);
+    }
+    GRAPHDB_RETURN_IF_ERROR(status);
+    const std::string gaps = failed_ + undecided_ > 0 && !clients.HasTested() ? "" : clients.Gaps();
+    PrintEscaped(gaps + std::exchange(unprinted_, {}) + clients.Text());
     if (first_failure_ && common_.many && arguments_.shrink_seconds > 0) ShrinkFirstFailure();
     PrintEscaped(absl::StrCat("runs: ", cases_.size() - failed_ - undecided_, " passed, ", failed_,
                               " failed, ", undecided_, " undecided\n"));
+    if (const std::string all = gaps + InvariantGaps(system_); arguments_.strict && !all.empty()) {
+      PrintEscaped("FAILED strict: a statement or an invariant has tested nothing\n");
+      cases_.push_back({"strict", TestCase::Status::kFailed, "untested", all});
+      ++failed_;
+    }
+    const std::string suite = absl::StrCat("rehearse.", ChangeName(arguments_.run.change));
     GRAPHDB_RETURN_IF_ERROR(
-        WriteJunit(JunitXml(arguments_.run.change, cases_, head + clients.Text())));
+        WriteJunit(arguments_.junit, JunitXml(suite, cases_, gaps + head_ + clients.Text())));
     return failed_ > 0 ? 1 : undecided_ > 0 ? 3 : 0;
   }
 
  private:
-  // Returns the head of the report.
-  absl::StatusOr<std::string> Load() {
-    GRAPHDB_ASSIGN_OR_RETURN(system_.statements,
-                             arguments_.statements.empty()
-                                 ? DefaultStatements()
-                                 : ReadScript(arguments_.statements, ScriptKind::kStatements));
+  // An invariant that adds values up cannot hold on a sample.
+  bool MayTakeWholeGraph() const {
+    return cases_.empty() && !arguments_.sample && system_.graph && !system_.graph->complete() &&
+           system_.graph->file_nodes + system_.graph->file_relationships <= kFallbackElementsMax;
+  }
+
+  // Returns lines for the head of the report.
+  absl::StatusOr<std::string> LoadStatements() {
+    if (arguments_.recording.empty()) {
+      GRAPHDB_ASSIGN_OR_RETURN(system_.statements,
+                               arguments_.statements.empty()
+                                   ? DefaultStatements()
+                                   : ReadScript(arguments_.statements, ScriptKind::kStatements));
+      return "";
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const ServeRecording recording,
+                             ReadRecording("--recording", arguments_.recording));
+    const Duration length = recording.inputs.empty() ? Duration() : recording.inputs.back().at;
+    system_.clock_unix_ms = recording.settings.clock_unix_ms + length.milliseconds();
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string line,
+                             TakeRecording(recording, arguments_.recording, &system_));
+    return line + "\n";
+  }
+
+  absl::Status Load() {
+    system_ = System();
+    system_.client = arguments_.client;
+    GRAPHDB_ASSIGN_OR_RETURN(const std::string workload, LoadStatements());
     if (!arguments_.invariants.empty()) {
       GRAPHDB_ASSIGN_OR_RETURN(system_.invariants,
                                ReadScript(arguments_.invariants, ScriptKind::kInvariants));
@@ -175,18 +118,16 @@ class RehearseCommand {
       notes.insert(notes.end(), more.begin(), more.end());
     }
     if (!arguments_.snapshot.empty()) {
-      GRAPHDB_ASSIGN_OR_RETURN(system_.graph, ReadSnapshot(arguments_.snapshot, arguments_.sample));
+      GRAPHDB_ASSIGN_OR_RETURN(
+          system_.graph,
+          ReadSnapshot(arguments_.snapshot, arguments_.sample.value_or(kDefaultSampleElements)));
+      system_.clock_unix_ms = std::max(system_.clock_unix_ms, TimeOfFile(arguments_.snapshot));
     }
-    std::string head = DescribeSystem(system_, arguments_.run.change);
-    for (const std::string& note : notes) absl::StrAppend(&head, note, "\n");
-    return head;
-  }
-
-  absl::Status WriteJunit(const std::string& xml) const {
-    if (arguments_.junit.empty()) return absl::OkStatus();
-    std::ofstream file(arguments_.junit);
-    if ((file << Printable(xml)).flush()) return absl::OkStatus();
-    return Expected("--junit", arguments_.junit, "a file that can be written");
+    system_.clock_unix_ms = arguments_.clock_unix_ms.value_or(system_.clock_unix_ms);
+    head_ = InvariantGaps(system_) + DescribeSystem(system_, arguments_.run.change) + workload;
+    for (const std::string& note : notes) absl::StrAppend(&head_, note, "\n");
+    unprinted_ = head_;
+    return absl::OkStatus();
   }
 
   // Runs `run` with every seed from its own through `last_seed`.
@@ -196,6 +137,10 @@ class RehearseCommand {
     for (uint64_t i = 0; i <= last_seed - run.seed; ++i) campaign.seeds.push_back(run.seed + i);
     campaign.jobs = common_.jobs != 0 ? common_.jobs : Cores();
     campaign.seed_timeout_s = common_.seed_timeout_s;
+    if (system_.graph.has_value()) {
+      campaign.memory_mb += static_cast<uint32_t>(
+          (system_.graph->nodes + system_.graph->relationships) / kElementsPerMegabyte);
+    }
     const auto in_worker = [&](uint64_t seed) {
       RunTrace trace;
       if (common_.log != LogDetail::kNone) {
@@ -217,19 +162,20 @@ class RehearseCommand {
     RunInWorkers(run, common_.last_seed, [&](const RunResult& result) {
       if (result.oracle == "input") {
         const bool sampled = system_.graph && !system_.graph->complete();
-        input = absl::InvalidArgumentError(
-            absl::StrCat(result.message,
-                         sampled ? "\nThe graph is only a sample; --sample sets its size." : ""));
+        input = absl::InvalidArgumentError(absl::StrCat(
+            result.message,
+            sampled ? "\nThe graph is only a sample; --sample all takes all of it." : ""));
         return false;
       }
       const Timeline timeline = DecodeTimeline(result.attachment);
       clients->Add(result.seed, timeline);
       if (!common_.many) {
-        PrintEscaped(absl::StrCat(DescribeTimeline(timeline), "events=", result.events,
-                                  " trace=", TraceHash::HexOf(result.trace_hash), "\n"));
+        absl::StrAppend(&unprinted_, DescribeTimeline(timeline), "events=", result.events,
+                        " trace=", TraceHash::HexOf(result.trace_hash), "\n");
       }
       run.seed = result.seed;
       AddVerdict(run, result);
+      if (clients->HasTested() || failed_ > 0) PrintEscaped(std::exchange(unprinted_, {}));
       return !(common_.fail_fast && failed_ > 0);
     });
     return input;
@@ -246,17 +192,17 @@ class RehearseCommand {
     if (failed && !first_failure_) first_failure_ = {run, result};
     const bool in_full = ++(failed ? failed_ : undecided_) <= kFailuresPrintedMax;
     const size_t shown = in_full ? test.details.size() : test.details.find('\n') + 1;
-    PrintEscaped(absl::StrCat(test.name, ": ", test.details.substr(0, shown)));
+    absl::StrAppend(&unprinted_, test.name, ": ", test.details.substr(0, shown));
   }
 
   void ShrinkFirstFailure() {
     const uint64_t seed = first_failure_->run.seed;
-    PrintEscaped(
-        absl::StrCat("shrinking seed ", seed, " for up to ", arguments_.shrink_seconds, " s\n"));
-    const double end = WallSeconds() + arguments_.shrink_seconds;
+    PrintEscaped(absl::StrCat("shrinking seed ", seed, " for up to ", arguments_.shrink_seconds,
+                              " s of CPU time\n"));
+    const double end = CpuSeconds() + arguments_.shrink_seconds;
     const Failure small = ShrinkCase(*first_failure_, [&](const Case& run) {
       std::optional<RunResult> outcome;
-      if (WallSeconds() > end) return outcome;
+      if (CpuSeconds() > end) return outcome;
       RunInWorkers(run, seed, [&outcome](const RunResult& result) {
         outcome = result;
         return true;
@@ -267,7 +213,7 @@ class RehearseCommand {
     const std::string text = absl::StrCat(
         "shrunk case", timeline.empty() ? "" : " with " + DescribeSize(timeline),
         small.run.change == arguments_.run.change ? "" : "; it fails without the change too",
-        WallSeconds() > end ? "; a longer --shrink may reduce it further" : "", ":\n",
+        CpuSeconds() > end ? "; a longer --shrink may reduce it further" : "", ":\n",
         DescribeTimeline(timeline), FailureText(small.result), ReplayLineOf(small.run));
     PrintEscaped(text);
     cases_[seed - common_.first_seed].details += text;
@@ -283,8 +229,12 @@ class RehearseCommand {
       if (dropped && path == system_.source.file) continue;
       absl::StrAppend(&line, " ", option, " ", ShellWord(path));
     }
-    if (arguments_.sample != kDefaultSampleElements)
-      absl::StrAppend(&line, " --sample ", arguments_.sample);
+    if (const std::optional<uint32_t> sample = arguments_.sample) {
+      absl::StrAppend(&line, " --sample ", sample == kWholeGraph ? "all" : absl::StrCat(*sample));
+    }
+    if (system_.client == ClientKind::kBolt) line += " --client bolt";
+    if (system_.graph || arguments_.clock_unix_ms)
+      line += " --clock " + cluster::MomentTimeText(system_.clock_unix_ms);
     absl::StrAppend(&line, " --seed ", run.seed);
     if (run.faults) absl::StrAppend(&line, " --faults ", SelectionText(run.faults));
     if (run.requests) absl::StrAppend(&line, " --requests ", SelectionText(run.requests));
@@ -292,9 +242,11 @@ class RehearseCommand {
     return absl::StrCat(line, ReplayCommitOption(common_.commit), "\n");
   }
 
-  const RehearseArguments arguments_;
+  RehearseArguments arguments_;
   const Arguments& common_ = arguments_.common;
   System system_;
+  std::string head_;       // of the report
+  std::string unprinted_;  // It is held back while the report may have to begin with a warning.
   std::vector<TestCase> cases_;  // by seed
   uint64_t failed_ = 0;
   uint64_t undecided_ = 0;
@@ -312,7 +264,7 @@ absl::StatusOr<int> ParseAndRehearse(const GivenOptions& args) {
 int RehearseMain(const GivenOptions& args) {
   const absl::StatusOr<int> status = rehearse::ParseAndRehearse(args);
   if (status.ok()) return *status;
-  std::fprintf(stderr, "graphdb-sim: %s\n", rehearse::Printable(status.status().message()).c_str());
+  PrintProblem(status.status().message());
   return 2;
 }
 

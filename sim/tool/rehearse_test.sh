@@ -116,7 +116,9 @@ finds() {
 
 test_database_bugs() {
   finds caches none storage.stale-adjacency
-  finds 'results: .* other rows' none rule-T2.reader-waits
+  # In some seeds, the oracle of the read cache finds this one first.
+  expect 1 'FAILED results: .* other rows' none --statements bank.cypher --seeds 1..8 --shrink 0 \
+    --mutate rule-T2.reader-waits
   finds exactly-once none rule-T7.found
   finds comparison standard-migration rule-M1.restore-tombstones
   finds retry-records live-migration rule-M4.carries-results
@@ -134,6 +136,48 @@ MATCH (n:Missing) RETURN n;
 EOF
   expect 0 'warning: vary.cypher: line 6: .* never returned a row' none \
     --statements vary.cypher --seed 1
+}
+
+test_shop() {
+  local client
+  for client in grpc bolt; do
+    expect 0 '^runs: 2 passed' upgrade --statements shop.cypher --client $client --strict \
+      --invariants shop-invariants.cypher --seeds 1..2
+    printed '^( +[1-9][0-9]*){4}  pay$'
+    awk '/^( +[0-9]+)( +[0-9]+)( +[0-9]+)( +[0-9]+)  / { sent += $1; compared += $4 }
+         END { exit !(sent > 0 && compared >= 0.9 * sent) }' <<<"$output" ||
+      fail "the model has judged less than 90 % of the requests"
+  done
+  expect 1 'FAILED results' none --statements shop.cypher --mutate rule-T2.reader-waits \
+    --seeds 1..8 --shrink 0
+}
+
+test_kinds_of_client() {
+  local orders=(--statements orders.cypher --invariants once.cypher --seeds 1..3 --shrink 0)
+  printf '// @param n = sequence(0)\nCREATE (:Order {id: randomUUID(), n: $n})' >orders.cypher
+  echo 'MATCH (o:Order) WITH o.n AS n, count(*) AS c WHERE c > 1 RETURN n' >once.cypher
+  expect 0 '^client: the C\+\+ client' none "${orders[@]}"
+  expect 1 '^runs: 0 passed, 3 failed' none "${orders[@]}" --client bolt
+  printed '^client: a Neo4j driver'
+}
+
+test_clock() {
+  local dated=(--statements dated.cypher --invariants year.cypher --snapshot graph.gz --seed 1)
+  echo 'CREATE (:Event {at: datetime()})' >dated.cypher
+  echo 'MATCH (e:Event) WHERE e.at.year <> 2025 RETURN e' >year.cypher
+  touch -d 2025-06-01 graph.gz
+  expect 0 'fault (1[7-9]|2[0-9]): ' upgrade "${dated[@]}" --strict
+  expect 1 '^replay: .* --clock 2031-01-02T' none "${dated[@]}" --clock 2031-01-02T00:00:00Z
+}
+
+test_nothing_tested() {
+  echo 'CREATE (:Order {n: 1 / 0})' >failing.cypher
+  echo 'MATCH (a:Acount) RETURN a' >typo.cypher
+  expect 0 '^runs: 1 passed' none --statements failing.cypher --seed 1
+  [[ $output == 'warning: nothing was tested'* ]] || fail "the warning is not the first line"
+  expect 1 '^FAILED strict' none --statements failing.cypher --seed 1 --strict
+  expect 1 '`Acount` occurs neither' none --statements bank.cypher --invariants typo.cypher \
+    --seed 1 --strict
 }
 
 test_windows_files() {
@@ -168,7 +212,12 @@ test_bad_input() {
   refuses 'RETURN 1; // @weight 2\nRETURN 2' 'line 1: .*line of its own'
   refuses 'CREATE ()\n// @weight 2\nCREATE ()' 'line 2: .*semicolon missing'
   refuses 'RETURN 1;\n// @weight 2' 'line 2: no statement follows'
-  refuses ':begin\nRETURN 1' 'line 1: shell commands'
+  refuses ':begin\nRETURN 1' 'line 1: :begin has no :commit'
+  refuses ':begin\nRETURN 1;\n:rollback' 'line 3: expected a statement or :commit'
+  refuses ':begin\n:commit' 'line 1: the transaction has no statement'
+  refuses 'RETURN 1 AS x;\nRETURN $x' 'line 2: parameter .x has no generator'
+  refuses '// @then\nRETURN 1' 'line 1: @then must follow'
+  refuses 'CALL apoc.periodic.iterate("RETURN 1", "CREATE ()", {})' 'line 1: .* commits in batches'
   refuses 'CREATE INDEX FOR (n:A) ON (n.x)' 'line 1: .*add // @setup'
   refuses '// @setup\nRETURN 1 / 0;\nRETURN 1' 'line 2: .*zero'
   refuses '// @param x = query(MATCH (n) RETURN n.x)\nRETURN $x' 'line 1: .*no rows'
@@ -188,6 +237,10 @@ test_configs
 test_broken_invariant
 test_database_bugs
 test_results_that_may_vary
+test_shop
+test_kinds_of_client
+test_clock
+test_nothing_tested
 test_windows_files
 test_bad_input
 [ "$failures" -eq 0 ]

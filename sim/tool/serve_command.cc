@@ -1,17 +1,12 @@
 #include "sim/tool/serve_command.h"
 
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <filesystem>
-#include <fstream>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/known_mutants.h"
 #include "sim/serve/recording_file.h"
@@ -20,8 +15,10 @@
 #include "sim/tool/port/port_loop.h"
 #include "sim/tool/replay_line.h"
 #include "sim/tool/report.h"
+#include "sim/tool/serving.h"
 #include "sim/tool/stop_signal.h"
-#include "sim/tool/text_file.h"
+#include "sim/tool/user_output.h"
+#include "sim/trial/retry_check.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace graphdb::sim {
@@ -74,56 +71,30 @@ absl::Status CheckAgreement(const GivenOptions& options, const ServeSettings& gi
   return absl::OkStatus();
 }
 
-// Writes each line through at once, so that the recording of a killed program can be replayed.
-class RecordingWriter {
- public:
-  // Without a path, nothing is written.
-  explicit RecordingWriter(const std::optional<std::string>& path) : path_(path.value_or("")) {
-    if (!path.has_value()) return;
-    out_.open(path_, std::ios::binary);
-    if (!out_) Fail(std::strerror(errno));
-    // It contains whatever the application sends, including its password.
-    namespace fs = std::filesystem;
-    std::error_code ignored;
-    if (out_ && fs::is_regular_file(path_, ignored)) {
-      fs::permissions(path_, fs::perms::owner_read | fs::perms::owner_write, ignored);
+void PrintNow(const std::string& line) { PrintEscaped(line + "\n"); }
+
+// The verdict concerns only the database, so these keep it from being taken for more.
+void WarnAboutApplication(ServedRun& run) {
+  if (run.traffic().faults().empty()) return PrintNow("warning: no transaction met a fault");
+  trial::StoredHistory history = trial::HistoryOf(run.deployment());
+  const trial::ObservedRun observed = trial::Observe(run.traffic().log(), history);
+  constexpr int kJudgedPerKind = 10;
+  std::map<std::string, int> judged;
+  for (const trial::Observed& one : observed) {
+    if (one.sent->fault != CommitFault::kLostAnswer || judged[one.kind]++ >= kJudgedPerKind)
+      continue;
+    for (const trial::Finding& finding : JudgeReaction(observed, one, {}, history).findings) {
+      PrintEscaped(finding.Text());
+      judged[one.kind] = kJudgedPerKind;
     }
   }
-
-  void Append(const std::string& text) {
-    if (!out_.is_open() || !status_.ok()) return;
-    bytes_ += text.size();
-    if (bytes_ > kServeRecordingBytesMax) {
-      return Fail(absl::StrCat("a recording may have at most ", kServeRecordingBytesMax, " bytes"));
-    }
-    if (!(out_ << text).flush()) Fail(std::strerror(errno));
-  }
-
-  const absl::Status& status() const { return status_; }
-
- private:
-  void Fail(absl::string_view cause) {
-    status_ = absl::UnavailableError(absl::StrCat("cannot write to '", path_, "': ", cause));
-  }
-
-  const std::string path_;
-  std::ofstream out_;
-  size_t bytes_ = 0;
-  absl::Status status_;
-};
-
-void PrintNow(const std::string& line) {
-  std::printf("%s\n", line.c_str());
-  std::fflush(stdout);
-}
-
-void PrintProblem(absl::string_view message) {
-  std::fprintf(stderr, "graphdb-sim: %s\n", EscapeControl(message).c_str());
+  PrintNow("note: the verdict is on the database; graphdb-sim test judges the application");
 }
 
 ServeStatus ConcludeRun(ServedRun& run) {
   const TripwireArmed armed;
   const RunResult result = run.Finish();
+  if (result.verdict == RunResult::Verdict::kOk) WarnAboutApplication(run);
   PrintNow(absl::StrCat(run.Summary(), VerdictLine(result), "events=", result.events,
                         " trace=", TraceHash::HexOf(result.trace_hash)));
   return result.verdict == RunResult::Verdict::kOk ? kServePassed : kServeFailed;
@@ -131,18 +102,12 @@ ServeStatus ConcludeRun(ServedRun& run) {
 
 absl::StatusOr<ServeStatus> ServePort(const ServeArguments& arguments) {
   WatchForStop();
-  const absl::StatusOr<std::unique_ptr<TcpPort>> listening = TcpPort::Listen(arguments.bolt);
-  if (!listening.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("--bolt '", arguments.bolt, "': ", listening.status().message()));
-  }
-  TcpPort& port = **listening;
-  if (!port.is_loopback()) PrintProblem("warning: other machines can connect, without a password");
+  GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<TcpPort> listening, ListenForBolt(arguments.bolt));
+  TcpPort& port = *listening;
   ServeSettings settings = arguments.settings;
   settings.address = port.address();
   settings.clock_unix_ms = WallClockUnixMs();
-  RecordingWriter writer(arguments.record);
-  writer.Append(RecordingHeader(settings));
+  RecordingWriter writer(arguments.record, settings);
   GRAPHDB_RETURN_IF_ERROR(writer.status());
   ServedRun run(settings, {.write = std::bind_front(&TcpPort::Write, &port),
                            .close = std::bind_front(&TcpPort::Close, &port),
@@ -156,7 +121,7 @@ absl::StatusOr<ServeStatus> ServePort(const ServeArguments& arguments) {
                         ", faults ", FaultLevelName(settings.faults), "); stop with Ctrl-C"));
   RunPortLoop(
       port, run, [&writer] { return StopAsked() || !writer.status().ok(); },
-      [&writer](const RecordedInput& input) { writer.Append(RecordingLine(input)); });
+      [&writer](const RecordedInput& input) { writer.Add(input); });
   const ServeStatus status = ConcludeRun(run);
   GRAPHDB_RETURN_IF_ERROR(writer.status());
   if (arguments.record.has_value()) {
@@ -198,9 +163,8 @@ absl::StatusOr<ServeStatus> ServeOrReplay(const GivenOptions& options) {
     GRAPHDB_RETURN_IF_ERROR(TakeServeOption(option, &arguments));
   }
   if (!arguments.replay.has_value()) return ServePort(arguments);
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string text,
-                           ReadTextFile("--replay", *arguments.replay, kServeRecordingBytesMax));
-  GRAPHDB_ASSIGN_OR_RETURN(const ServeRecording recording, ParseRecording(text, *arguments.replay));
+  GRAPHDB_ASSIGN_OR_RETURN(const ServeRecording recording,
+                           ReadRecording("--replay", *arguments.replay));
   GRAPHDB_RETURN_IF_ERROR(CheckAgreement(options, arguments.settings, recording.settings));
   return ReplayRecording(recording, arguments);
 }

@@ -42,6 +42,7 @@
 #include "sim/tool/run_spec.h"
 #include "sim/tool/serve_command.h"
 #include "sim/tool/shrink_command.h"
+#include "sim/tool/test_command.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace graphdb::sim {
@@ -374,6 +375,7 @@ int ToolMain(int argc, char** argv, const ProgramFactory& factory, bool statemen
   }
   const MessageDescriber describer = describe ? describe : MessageDescriber(&EscapedBytes);
   const std::string& command = line->command;
+  if (command == "test") return TestMain(*line);
   if (command == "rehearse") return RehearseMain(line->options);
   if (command == "explore") return ExploreMain(line->options, factory, statements);
   if (command == "migrate") return MigrateMain(line->options, factory);

@@ -91,7 +91,7 @@ absl::StatusOr<std::vector<Period>> ReadPeriods(const Json& file, Bundle* bundle
   }
   absl::c_stable_sort(periods,
                       [](const Period& a, const Period& b) { return a.began_ms < b.began_ms; });
-  if (periods.size() > kFaultsMax) periods.erase(periods.begin(), periods.end() - kFaultsMax);
+  if (periods.size() > kTimedFaultsMax) periods.erase(periods.begin(), periods.end() - kFaultsMax);
   bundle->outages_left_out = outages.size() - periods.size();
   return periods;
 }

@@ -22,7 +22,8 @@ struct Bundle {
   std::vector<Node> nodes;
   uint32_t shards = 0;
   std::optional<uint32_t> replication_factor;  // unset if the cluster could not tell
-  // The last kFaultsMax. Order and overlaps are kept, but no pause is longer than a few seconds.
+  // The last kTimedFaultsMax. Order and overlaps are kept, but no pause is longer than a few
+  // seconds.
   std::vector<Outage> outages;
   size_t outages_left_out = 0;
 };

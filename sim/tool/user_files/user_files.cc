@@ -9,8 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "core/base/escape.h"
 #include "core/base/status_macros.h"
 #include "prod/config/config.h"
 #include "prod/files/script.h"
@@ -20,21 +18,14 @@
 namespace graphdb::sim::rehearse {
 namespace {
 
-constexpr absl::string_view kModeledKeys[] = {"history.retention",
-                                              "holds.budget",
-                                              "holds.lease",
-                                              "holds.retention",
-                                              "node.zone",
-                                              "node_id",
-                                              "query.memory_budget",
-                                              "raft.bootstrap",
-                                              "raft.max_append_entries",
-                                              "raft.peers",
-                                              "raft.transfer_rate",
-                                              "sharding.num_shards",
-                                              "sharding.replication_factor",
-                                              "storage.cache_size",
-                                              "storage.node_cache"};
+constexpr absl::string_view kModeledKeys[] = {"history.retention",   "holds.budget",
+                                              "holds.lease",         "holds.retention",
+                                              "node.zone",           "node_id",
+                                              "query.memory_budget", "query.statement_memory",
+                                              "raft.bootstrap",      "raft.max_append_entries",
+                                              "raft.peers",          "raft.transfer_rate",
+                                              "sharding.num_shards", "sharding.replication_factor",
+                                              "storage.cache_size",  "storage.node_cache"};
 
 constexpr size_t kBundleBytesMax = size_t{64} << 20;
 
@@ -92,6 +83,9 @@ NodeSettings SettingsOf(const config::Config& config) {
   node.history_retention =
       Duration::Seconds(static_cast<int64_t>(config.history.retention_seconds));
   node.zone = config.zone;
+  if (config.places.contains("query.statement_memory")) {
+    node.statement_memory_bytes = config.resources.statement_memory_bytes;
+  }
   // The defaults of these two depend on the machine, and a run must not.
   if (config.places.contains("storage.node_cache")) {
     node.node_cache_bytes = config.resources.node_cache_bytes;
@@ -192,10 +186,6 @@ absl::StatusOr<std::vector<Statement>> Compile(const std::string& path, absl::st
   const auto statements = prod::SplitScript(file.text, prod::ShellCommands::kAllowed);
   if (!statements.ok()) return NamingFile(path, statements.status());
   for (const prod::ScriptStatement& statement : *statements) {
-    if (statement.text.starts_with(':')) {
-      return Invalid(path, "line ", statement.line, ": shell commands such as :begin cannot be ",
-                     "rehearsed; each statement is a transaction of its own");
-    }
     file.statements.push_back(statement.text);
   }
   return CompileScript(file, kind);
@@ -234,6 +224,13 @@ absl::StatusOr<GraphSample> ReadSnapshot(const std::string& path, uint64_t eleme
       SampleGraph([&path](ByteSink sink) { return ReadBytes(path, sink); }, elements_max);
   if (!sample.ok()) return NamingFile(path, sample.status());
   return sample;
+}
+
+absl::StatusOr<GraphSample> ReadWholeSnapshot(const std::string& path, uint64_t elements_max) {
+  absl::StatusOr<GraphSample> graph =
+      WholeGraph([&path](ByteSink sink) { return ReadBytes(path, sink); }, elements_max);
+  if (!graph.ok()) return NamingFile(path, graph.status());
+  return graph;
 }
 
 absl::StatusOr<std::vector<std::string>> ReadConfigs(const std::vector<std::string>& paths,
@@ -297,12 +294,6 @@ absl::StatusOr<std::vector<std::string>> ReadBundle(const std::string& path, Cha
 
 std::vector<Statement> DefaultStatements() {
   return Compile("the built-in statements", kDefaultScript, ScriptKind::kStatements).value();
-}
-
-std::string Printable(absl::string_view text) {
-  return absl::StrJoin(
-      absl::StrSplit(text, '\n'), "\n",
-      [](std::string* out, absl::string_view line) { *out += EscapeControl(line); });
 }
 
 }  // namespace graphdb::sim::rehearse

@@ -18,6 +18,8 @@ inline constexpr size_t kScriptFileBytesMax = size_t{4} << 20;
 
 absl::StatusOr<std::vector<Statement>> ReadScript(const std::string& path, ScriptKind kind);
 absl::StatusOr<GraphSample> ReadSnapshot(const std::string& path, uint64_t elements_max);
+// Refuses a larger graph, instead of taking a sample.
+absl::StatusOr<GraphSample> ReadWholeSnapshot(const std::string& path, uint64_t elements_max);
 // Sets the layouts of `system`. Returns notes on what the rehearsal does not model.
 absl::StatusOr<std::vector<std::string>> ReadConfigs(const std::vector<std::string>& paths,
                                                      Change change, System* system);
@@ -27,8 +29,5 @@ absl::StatusOr<std::vector<std::string>> ReadBundle(const std::string& path, Cha
                                                     System* system);
 // The load of a bundle's rehearsal if the user gives no statements.
 std::vector<Statement> DefaultStatements();
-
-// Escapes invalid UTF-8 and control characters other than LF.
-std::string Printable(absl::string_view text);
 
 }  // namespace graphdb::sim::rehearse

@@ -49,7 +49,7 @@ _SIM = [{"tripwire"}, {"env"}, {"check", "mutants"}, {"model", "scenario"},
         {"swarm", "statements"}, {"world"}, {"oracles"}, {"deployment"}, {"bolt"},
         {"client", "examples"}, {"history"}, {"workload"}, {"procedures/drills"},
         {"procedures/migration"}, {"procedures/standard", "procedures/live"}, {"run"},
-        {"rehearse", "serve", "exhaustive", "explore", "shrink", "explain"}, {"tool"},
+        {"serve", "exhaustive", "explore", "shrink", "explain"}, {"rehearse"}, {"trial"}, {"tool"},
         {"cypher", "rocks_lane"}]
 _TESTING = "testing"
 # "" above is the layer's own folder. It holds only the entry points and tests.
