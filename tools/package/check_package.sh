@@ -23,6 +23,7 @@ if [ -z "$isolated" ] && [ "$(id -u)" -eq 0 ] &&
 fi
 package=$(realpath "$1")
 single_file=$package/graphdb-linux-$(dpkg --print-architecture)
+simulator=$package/graphdb-sim-linux-$(dpkg --print-architecture)
 scratch=$(mktemp -d "${TEST_TMPDIR:-/tmp}/package.XXXXXX")
 trap 'stop_jobs; rm -rf "$scratch"' EXIT
 root=$scratch/system
@@ -246,7 +247,11 @@ check_deb() {
   # The simulator is run in the bare root folder too, with the tzdata that the package depends on.
   mkdir -p "$root/usr/share"
   cp -a /usr/share/zoneinfo "$root/usr/share/"
+  expect 0 "" cmp "$target/usr/bin/graphdb-sim" "$simulator"
   cp "$target/usr/bin/graphdb-sim" "$root/usr/local/bin/"
+  # The user's command must not inherit the libraries that the file carries.
+  # shellcheck disable=SC2016 # the command expands the variable
+  expect 2 "nothing was tested" "$simulator" test -- sh -c '[ -z "$LD_PRELOAD" ]'
   expect 0 "trace=" run "" graphdb-sim run --swarm --seed 1
   echo kept | tee "$target/var/lib/graphdb/data/file" >"$target/etc/graphdb/config.yaml"
   expect 0 "" "${dpkg[@]}" --purge graphdb

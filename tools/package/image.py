@@ -1,6 +1,6 @@
-"""Writes the container image as an OCI archive, and the files that deploy it.
+"""Writes the container images as OCI archives, and the files that deploy them.
 
-The image has one layer. It is assembled from the programs and from this machine's Debian packages,
+An image has one layer. It is assembled from the programs and from this machine's Debian packages,
 so building it needs neither a container engine nor a registry.
 """
 
@@ -82,14 +82,9 @@ def _add_system(root: Archive, programs: list[pathlib.Path]) -> list[str]:
     return sorted({*bundle.packages_of(files), "ca-certificates", "tzdata"})
 
 
-def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -> bytes:
+def _base_folder(programs: list[pathlib.Path], own_license: pathlib.Path) -> Archive:
     root = Archive()
-    packages = _add_system(root, list(programs.values()))
-    for name, path in programs.items():
-        root.file(f"/usr/local/bin/{name}", bundle.without_debug_info(path), 0o755)
-    for name in ("graphdb-entrypoint", "graphdb-probe", "graphdb-zone"):
-        root.file(f"/usr/local/bin/{name}", (SOURCES / name).read_bytes(), 0o755)
-    root.file("/usr/local/lib/graphdb-restore.sh", (SOURCES / "graphdb-restore.sh").read_bytes())
+    packages = _add_system(root, programs)
     root.file("/usr/share/doc/graphdb/copyright", bundle.notices(own_license, packages))
     # Vulnerability scanners read these two.
     root.file("/etc/os-release", pathlib.Path("/etc/os-release").read_bytes())
@@ -97,11 +92,21 @@ def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -
     root.file("/etc/passwd", f"graphdb:x:{USER}:{USER}::{STATE}:/bin/sh\n".encode())
     root.file("/etc/group", f"graphdb:x:{USER}:\n".encode())
     root.file("/etc/nsswitch.conf", b"hosts: files dns\n")
-    root.link("/etc/graphdb/config.yaml", f"{STATE}/config.yaml")
     for name in ("dev", "proc", "run", "sys"):
         root.folder(name)
     for name in ("tmp", SCRATCH):
         root.folder(name, 0o1777)
+    return root
+
+
+def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -> bytes:
+    root = _base_folder(list(programs.values()), own_license)
+    for name, path in programs.items():
+        root.file(f"/usr/local/bin/{name}", bundle.without_debug_info(path), 0o755)
+    for name in ("graphdb-entrypoint", "graphdb-probe", "graphdb-zone"):
+        root.file(f"/usr/local/bin/{name}", (SOURCES / name).read_bytes(), 0o755)
+    root.file("/usr/local/lib/graphdb-restore.sh", (SOURCES / "graphdb-restore.sh").read_bytes())
+    root.link("/etc/graphdb/config.yaml", f"{STATE}/config.yaml")
     state = root.folder(STATE, 0o770)
     state.uid = state.gid = USER
     return root.to_bytes()
@@ -129,30 +134,47 @@ def _runtime_settings(version: str) -> dict[str, Any]:
 
 def write_image(folder: pathlib.Path, programs: dict[str, pathlib.Path], own_license: pathlib.Path,
                 version: str, architecture: str) -> pathlib.Path:
+    return _write_archive(folder, "graphdb", _root_folder(programs, own_license),
+                          _runtime_settings(version), version, architecture)
+
+
+def write_simulator_image(folder: pathlib.Path, single_file: pathlib.Path, launcher: pathlib.Path,
+                          own_license: pathlib.Path, version: str,
+                          architecture: str) -> pathlib.Path:
+    """It holds the single file, so that an application's image can copy the program from it."""
+    root = _base_folder([launcher], own_license)
+    root.file("/usr/local/bin/graphdb-sim", single_file.read_bytes(), 0o755)
+    server = _runtime_settings(version)
+    settings = {**{key: server[key] for key in ("User", "Env", "Labels")}, "WorkingDir": SCRATCH,
+                "Entrypoint": ["graphdb-sim"], "Cmd": ["--help"], "ExposedPorts": {"7687/tcp": {}}}
+    return _write_archive(folder, "graphdb-sim", root.to_bytes(), settings, version, architecture)
+
+
+def _write_archive(folder: pathlib.Path, image: str, root: bytes, settings: dict[str, Any],
+                   version: str, architecture: str) -> pathlib.Path:
     archive = Archive()
 
     def store(content: bytes, kind: str) -> dict[str, Any]:
         archive.file(_path_of(_digest(content)), content)
         return {"mediaType": MEDIA + kind, "digest": _digest(content), "size": len(content)}
 
-    root = _root_folder(programs, own_license)
     layer = store(gzip.compress(root, compresslevel=3, mtime=0), "layer.v1.tar+gzip")
     config = store(json.dumps({
-        "architecture": architecture, "os": "linux", "config": _runtime_settings(version),
+        "architecture": architecture, "os": "linux", "config": settings,
         "rootfs": {"type": "layers", "diff_ids": [_digest(root)]}}).encode(), "config.v1+json")
     manifest = store(json.dumps({"schemaVersion": 2, "mediaType": MEDIA + "manifest.v1+json",
                                  "config": config, "layers": [layer]}).encode(), "manifest.v1+json")
     manifest["annotations"] = {"org.opencontainers.image.ref.name": version,
-                               "io.containerd.image.name": f"docker.io/library/graphdb:{version}"}
+                               "io.containerd.image.name": f"docker.io/library/{image}:{version}"}
     config_path, layer_path = (_path_of(one["digest"]) for one in (config, layer))
     # Docker's classic image store reads manifest.json instead of the index.
     for name, content in {
             "oci-layout": {"imageLayoutVersion": "1.0.0"},
             "index.json": {"schemaVersion": 2, "manifests": [manifest]},
-            "manifest.json": [{"Config": config_path, "RepoTags": [f"graphdb:{version}"],
+            "manifest.json": [{"Config": config_path, "RepoTags": [f"{image}:{version}"],
                                "Layers": [layer_path]}]}.items():
         archive.file(name, json.dumps(content).encode())
-    output = folder / f"graphdb-image-{version}-{architecture}.tar"
+    output = folder / f"{image}-image-{version}-{architecture}.tar"
     output.write_bytes(archive.to_bytes())
     return output
 

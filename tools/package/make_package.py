@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Builds the single file, the Debian package and the container image from compiled programs."""
+"""Builds the single files, the Debian package and the container images from compiled programs."""
 
 import argparse
 import hashlib
@@ -42,18 +42,32 @@ def put(path: pathlib.Path, content: bytes, mode: int = 0o644) -> None:
     path.chmod(mode)
 
 
-def write_deb(folder: pathlib.Path, single_file: pathlib.Path, libraries: list[bundle.Library],
-              arguments: argparse.Namespace, version: str, architecture: str) -> pathlib.Path:
+class SingleFile:
+    """Writes the file when it is constructed."""
+
+    def __init__(self, path: pathlib.Path, launcher: pathlib.Path,
+                 programs: dict[str, pathlib.Path]) -> None:
+        self.path = path
+        self.libraries = bundle.write_bundle(path, launcher, programs, LICENSE)
+
+    def write_checksum(self) -> pathlib.Path:
+        checksum = self.path.with_name(self.path.name + ".sha256")
+        digest = hashlib.sha256(self.path.read_bytes()).hexdigest()
+        put(checksum, f"{digest}  {self.path.name}\n".encode())
+        return checksum
+
+
+def write_deb(folder: pathlib.Path, server: SingleFile, simulator: SingleFile, version: str,
+              architecture: str) -> pathlib.Path:
     """The package holds the files that `graphdb install --prefix /usr` would write below /usr."""
     stage = folder / "stage"
-    put(stage / "usr/bin/graphdb", single_file.read_bytes(), 0o755)
+    put(stage / "usr/bin/graphdb", server.path.read_bytes(), 0o755)
     (stage / "usr/bin/graphdb-cli").symlink_to("graphdb")
     (stage / "usr/bin/graphdb-write-proxy").symlink_to("graphdb")
-    sim_libraries = bundle.write_bundle(stage / "usr/bin/graphdb-sim", arguments.launcher,
-                                        {"graphdb-sim": arguments.sim}, LICENSE)
-    for name, carried in ("copyright", libraries), ("copyright.graphdb-sim", sim_libraries):
+    put(stage / "usr/bin/graphdb-sim", simulator.path.read_bytes(), 0o755)
+    for name, file in ("copyright", server), ("copyright.graphdb-sim", simulator):
         put(stage / "usr/share/doc/graphdb" / name,
-            bundle.notices(LICENSE, (library.package for library in carried)))
+            bundle.notices(LICENSE, (library.package for library in file.libraries)))
     for unit in UNITS:
         put(stage / "usr/lib/systemd/system" / unit.name,
             unit.read_bytes().replace(b"/usr/local/bin", b"/usr/bin"))
@@ -75,18 +89,19 @@ def make_package(arguments: argparse.Namespace) -> None:
     arguments.folder.mkdir(parents=True, exist_ok=True)
     # The files get their final names only when all of them are complete.
     with tempfile.TemporaryDirectory(dir=arguments.folder, prefix=".package-") as scratch:
-        single_file = pathlib.Path(scratch, f"graphdb-linux-{architecture}")
+        folder = pathlib.Path(scratch)
         programs = {"graphdb": arguments.server, "graphdb-cli": arguments.cli,
                     "graphdb-write-proxy": arguments.proxy}
-        libraries = bundle.write_bundle(single_file, arguments.launcher, programs, LICENSE)
-        checksum = single_file.with_name(single_file.name + ".sha256")
-        digest = hashlib.sha256(single_file.read_bytes()).hexdigest()
-        put(checksum, f"{digest}  {single_file.name}\n".encode())
-        folder = pathlib.Path(scratch)
-        deb = write_deb(folder, single_file, libraries, arguments, version, architecture)
-        container = image.write_image(folder, programs, LICENSE, version, architecture)
-        deployments = image.write_deployments(folder, version)
-        for file in (single_file, checksum, deb, container, *deployments):
+        server = SingleFile(folder / f"graphdb-linux-{architecture}", arguments.launcher, programs)
+        simulator = SingleFile(folder / f"graphdb-sim-linux-{architecture}", arguments.launcher,
+                               {"graphdb-sim": arguments.sim})
+        for file in (server.path, server.write_checksum(),
+                     simulator.path, simulator.write_checksum(),
+                     write_deb(folder, server, simulator, version, architecture),
+                     image.write_image(folder, programs, LICENSE, version, architecture),
+                     image.write_simulator_image(folder, simulator.path, arguments.launcher,
+                                                 LICENSE, version, architecture),
+                     *image.write_deployments(folder, version)):
             print(shutil.move(file, arguments.folder / file.name))
 
 

@@ -48,7 +48,7 @@ def wait_until(condition: Callable[[], bool], describe: Callable[[], str]) -> No
         time.sleep(0.2)
 
 
-def _unpack(archive: Path, root: Path) -> Any:
+def unpack(archive: Path, root: Path) -> Any:
     """Returns the image's settings. Every blob must match its digest."""
     with tarfile.open(archive) as tar:
         def read(name: str) -> bytes:
@@ -82,7 +82,7 @@ class Host:
     def __init__(self, archive: Path, folder: Path) -> None:
         self.folder = folder
         self.root = folder / "root"
-        self.settings = _unpack(archive, self.root)
+        self.settings = unpack(archive, self.root)
         self.user, self.group = map(int, self.settings["User"].split(":"))
         self.addresses: dict[str, str] = {}
         self.started = 0

@@ -25,7 +25,8 @@ from pathlib import Path
 import yaml
 
 import chart
-from container_host import GATEWAY, Container, Host, Spec, enter_namespaces, shell, wait_until
+from container_host import (GATEWAY, Container, Host, Spec, enter_namespaces, shell, unpack,
+                            wait_until)
 
 STATE = "/var/lib/graphdb"
 PASSWORD = "it's a $ecret: #1"
@@ -135,6 +136,17 @@ class ImageTest(Case):
         self.await_ready(node)
         self.assertIn("requires a user", node.execute("graphdb-cli", "stats").stdout)
         self.assertEqual(self.number(node, "MATCH (n) RETURN n.at.offsetMinutes"), 120)
+
+    def test_the_image_of_the_simulator(self):
+        root = host.folder / "simulator"
+        settings = unpack(next(dist.glob("graphdb-sim-image-*.tar")), root)
+        subprocess.run(["mount", "-t", "proc", "proc", root / "proc"], check=True)
+        self.addCleanup(subprocess.run, ["umount", root / "proc"])
+        result = subprocess.run(
+            ["chroot", f"--userspec={settings['User']}", root, "/bin/env", "-i", *settings["Env"],
+             *settings["Entrypoint"], "test", "--", "sh", "-c", "echo $NEO4J_URI; exit 3"],
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=150)
+        self.assertRegex(result.stdout, r"status 3\n.*\n +\| bolt://127.0.0.1:")
 
     def test_a_node_without_its_peers_is_alive_but_not_ready(self):
         node = self.single("alone", GRAPHDB_PEERS="x, a1b2c3.example ,y\r\n")
