@@ -101,8 +101,8 @@ class ServeTest(unittest.TestCase):
         self.refused(2, "serve.mjs:1: expected", "--replay", HERE / "serve.mjs")
 
     def test_the_manual_shows_the_example(self):
-        page = Path("docs/simulator/serve.md").read_text()
-        for name in ("pay-naive", "pay-idempotent", "test"):
+        page = Path("docs/simulator/test.md").read_text()
+        for name in ("pay-naive", "pay-idempotent", "pay-once"):
             self.assertIn(Path(f"examples/payments/{name}.mjs").read_text(), page)
 
 

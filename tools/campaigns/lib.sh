@@ -26,6 +26,18 @@ simulator() {
   if [ -n "${GRAPHDB_SIM:-}" ]; then echo "$GRAPHDB_SIM"; else program //sim/tool:graphdb-sim; fi
 }
 
+readonly PYTHON_DRIVER=neo4j-python-driver=6.1.0
+
+# Prints an interpreter that has the Python driver, or fails if there is none.
+python_with_driver() {
+  local folder=${XDG_CACHE_HOME:-$HOME/.cache}/graphdb/${PYTHON_DRIVER/=/-}
+  if ! "$folder/bin/python" -c 'import neo4j' 2>/dev/null; then
+    command -v micromamba >/dev/null && rm -rf "$folder" &&
+      micromamba create -q -y -p "$folder" -c conda-forge "$PYTHON_DRIVER" >&2 || return 1
+  fi
+  echo "$folder/bin/python"
+}
+
 # read_range FIRST..LAST: sets first and last.
 read_range() {
   local number='(0|[1-9][0-9]*)'

@@ -46,3 +46,15 @@ ends() {
     expect "the output" "(see above)" "a match of $pattern"
 }
 prints() { ends 0 "$@"; }
+
+# copy_payments DIR: the example application with its driver. Without the driver, the act ends.
+copy_payments() {
+  if [ -z "${GRAPHDB_DRIVERS:-}" ]; then
+    echo "skipped: the JavaScript driver is installed by tools/demo and tools/test"
+    exit 0
+  fi
+  mkdir "$1"
+  cp examples/payments/*.mjs "$1"
+  ln -s "$GRAPHDB_DRIVERS/node_modules" "$1"
+  PATH=$GRAPHDB_DRIVERS:$PATH
+}
