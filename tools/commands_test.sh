@@ -24,8 +24,8 @@ for command in "$root"/tools/dev.d/*; do
 done
 
 # Replay lines name a commit; a changed tree is none.
-mkdir -p "$tmp/tree/tools" "$tmp/tree/docs"
-touch "$tmp/tree/docs/mutants.md"
+mkdir -p "$tmp/tree/tools" "$tmp/tree/sim/mutants"
+touch "$tmp/tree/sim/mutants/results.md"
 cp "$root/.gitignore" "$tmp/tree"
 cp "$root/tools/setup" "$tmp/tree/tools"
 git_there() { git -C "$tmp/tree" -c user.name=x -c user.email=x@localhost "$@"; }
@@ -33,14 +33,14 @@ git_there init -q && git_there add . && git_there commit -q -m x
 head=$(git_there rev-parse --short=12 HEAD)
 named() { bash -c '. "$1/tools/setup"; tree_commit | sed "s/\$/;/"' - "$tmp/tree"; }
 expect 0 "$head;" named
-echo row >>"$tmp/tree/docs/mutants.md"
+echo row >>"$tmp/tree/sim/mutants/results.md"
 expect 0 "$head;" named
 echo >>"$tmp/tree/tools/setup"
 expect 0 "$head-dirty;" named
 
 # A campaign whose simulator is stopped has no result, and runs again what was cut off.
 cp -r "$root/tools/campaigns" "$tmp/tree/tools"
-echo table >"$tmp/tree/docs/mutants.md"
+echo table >"$tmp/tree/sim/mutants/results.md"
 campaign() {
   GRAPHDB_SIM=$tmp/sim CAMPAIGN_STATE=$tmp/$1/state CAMPAIGN_OUT=$tmp/$1/out \
     "$tmp/tree/tools/campaigns/$1" "${@:2}"

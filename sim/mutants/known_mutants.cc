@@ -110,7 +110,7 @@ absl::StatusOr<std::string> MutantId(absl::string_view name) {
                                                    ", not built yet (docs/mutants.md)"));
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("--mutate '", name, "': expected an ID of docs/mutants.md"));
+      absl::StrCat("--mutate '", name, "': expected an ID in sim/mutants/mutants.txt"));
 }
 
 }  // namespace graphdb::sim

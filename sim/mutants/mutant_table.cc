@@ -16,23 +16,10 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr char kHead[] = R"(# Mutants
+constexpr char kHead[] = R"(# Results of the mutants
 
-A *mutant* is a bug that can be planted in a simulated run with `--mutate ID`. It removes one
-property of a [rule](rules.md), or repeats a mistake that other systems have made. This page shows
-how quickly the tests find each one. `tools/dev campaign mutants` generates it from
-`sim/mutants/mutants.txt`; do not edit it by hand.
-
-The *kind* of a mutant says which test must find it:
-
-- `swarm`: The default swarm must find it from each of three *seed bases*, which begin at the seeds
-  1, 1,000,001 and 2,000,001. Its *tier* sets the limit for each base: 200 seeds and 60 s for
-  tier 1, 5,000 seeds and 10 minutes for tier 2, and 100,000 seeds and 90 minutes for tier 3.
-- `live`: `graphdb-sim migrate` must find it within 2,000 plans from the first base.
-- `count`: It affects only progress or cost, so a scenario or unit test checks a count instead.
-- `unit`: The simulator seldom or never creates the situation, or another check hides the mutant,
-  so a dedicated test finds it.
-- `later`: It belongs to a feature that does not exist, and cannot be planted.
+This file shows how quickly the tests find each [mutant](../../docs/mutants.md).
+`tools/dev campaign mutants` generates it; do not edit it by hand.
 
 ## Summary
 
@@ -42,7 +29,7 @@ constexpr char kResultsHead[] = R"(
 
 | Column | Meaning |
 |---|---|
-| Oracle | The [oracle](oracles.md) that reported the first failure |
+| Oracle | The [oracle](../../docs/oracles.md) that reported the first failure |
 | Base 1 to 3 | The seeds up to the first failure, and their CPU time without the mutant |
 | Faults, Tape, Operations | The size of the first failing run before and after shrinking |
 | Shrunk in | The time that shrinking took, at most 60 s by default |

@@ -1,4 +1,4 @@
-// MutantTable: docs/mutants.md, how soon the default swarm profile finds each
+// MutantTable: sim/mutants/results.md, how soon the default swarm profile finds each
 // planted bug from three seed bases, and how small its failures become. It is
 // what is known between one sitting and the next: written after each step, read
 // back at the start.

@@ -45,7 +45,7 @@ TEST(KnownMutantsTest, EachHasOneNameAndMaybeAnother) {
   EXPECT_EQ(*MutantId("toy.edges"), "toy.edges");
   EXPECT_EQ(*MutantId(""), "");
   EXPECT_EQ(MutantId("rule-T99").status().message(),
-            "--mutate 'rule-T99': expected an ID of docs/mutants.md");
+            "--mutate 'rule-T99': expected an ID in sim/mutants/mutants.txt");
 }
 
 TEST(KnownMutantsTest, SaysWhatABugOfTheFutureWaitsFor) {

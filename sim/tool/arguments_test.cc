@@ -52,7 +52,7 @@ TEST(ArgumentsTest, MistakesNameOptionValueAndExpectation) {
   EXPECT_EQ(ErrorOf({"run", "--sead", "1"}), "unknown option '--sead'; did you mean '--seed'?");
   EXPECT_EQ(ErrorOf({"run", "--mutate"}), "--mutate requires a value");
   EXPECT_EQ(ErrorOf({"run", "--mutate=rule-T99"}),
-            "--mutate 'rule-T99': expected an ID of docs/mutants.md");
+            "--mutate 'rule-T99': expected an ID in sim/mutants/mutants.txt");
   EXPECT_EQ(ErrorOf({"run", "--swarm", "--scenario", "a"}),
             "give either --swarm or --scenario FILE");
   EXPECT_EQ(ErrorOf({"run"}), "give either --swarm or --scenario FILE");

@@ -270,7 +270,7 @@ CommandSpec Mutants() {
               {"--seeds", "N", "Most seeds to try from each seed base (default: 100000)"},
               {"--seconds", "S", "Stop after S seconds of CPU time (default: no limit)"},
               {"--shrink", "S", "Seconds for shrinking each failure (default: 60)"},
-              {"--table", "FILE", "Result table to resume and update (default: docs/mutants.md)"},
+              {"--table", "FILE", "Result table to resume and update (default: sim/mutants/results.md)"},
               {"--forget", "", "Discard the earlier results of the selected bugs"},
               {"--jobs", "N", kJobsHelp},
           },

@@ -217,7 +217,7 @@ absl::Status ParseOne(const std::string& option, const std::string& value, Mutan
   GRAPHDB_CHECK(text != nullptr) << option;
   if (value.empty()) return Expected(option, value, "a non-empty value");
   if (option == "--only" && MutantsThatBegin(value).empty()) {
-    return Expected(option, value, "a prefix of an ID in docs/mutants.md");
+    return Expected(option, value, "a prefix of an ID in sim/mutants/mutants.txt");
   }
   *text = value;
   return absl::OkStatus();

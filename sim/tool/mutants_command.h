@@ -1,5 +1,5 @@
 // graphdb-sim mutants: runs the default swarm profile on every planted bug and
-// writes how soon it found each (docs/mutants.md).
+// writes how soon it found each (sim/mutants/results.md).
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@ struct MutantsArguments {
   uint32_t seconds = 0;      // of CPU time for the whole command; 0: no limit
   uint32_t jobs = 0;         // 0: all cores
   std::string only;          // ids that begin so
-  std::string table = "docs/mutants.md";
+  std::string table = "sim/mutants/results.md";
   bool forget = false;  // the profile has changed: those of `only` anew
 };
 

@@ -1,4 +1,4 @@
-"""Planted bugs: the code, sim/mutants/mutants.txt and docs/mutants.md name the same ones."""
+"""Planted bugs: the code, sim/mutants/mutants.txt and its results.md name the same ones."""
 
 import re
 
@@ -6,7 +6,7 @@ from tree import Finding
 
 _LISTS = {
     "sim/mutants/mutants.txt": re.compile(r"([^#|\s]+) \|"),
-    "docs/mutants.md": re.compile(r"\|\s*`([^`]+)`\s*\|"),
+    "sim/mutants/results.md": re.compile(r"\|\s*`([^`]+)`\s*\|"),
 }
 # Of a bug whose feature isn't built: planted nowhere, yet.
 _LATER = re.compile(r"\|\s*later\s*\|")
