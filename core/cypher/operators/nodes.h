@@ -191,6 +191,7 @@ struct HashJoinNode : PlanNode {
 struct CombineNode : PlanNode {
   bool hashes = false;  // otherwise it looks at neighboring rows only
   bool weighs = false;
+  double distinct_rows = 1;  // an estimate
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)
   GRAPHDB_PLAIN_ACCESS

@@ -181,10 +181,9 @@ Task<absl::Status> BuildJoinTables(ExecutionContext& context, const ConsumerNode
   co_return absl::OkStatus();
 }
 
-// Joining takes time for each task, so their number grows more slowly than the work.
 size_t TasksFor(const ExecutionContext& context, const ConsumerNode& plan, size_t rows) {
   const double work = static_cast<double>(rows) * plan.work_per_row;
-  const double tasks = std::min<double>(std::sqrt(work / context.limits().task_rows), kTasksMax);
+  const double tasks = TasksForWork(work, context.limits());
   return std::min(rows, static_cast<size_t>(tasks) / 2 * 2);
 }
 
@@ -217,6 +216,10 @@ txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& 
 }
 
 }  // namespace
+
+double TasksForWork(double work, const Limits& limits) {
+  return std::min<double>(std::sqrt(work / limits.task_rows), kTasksMax);
+}
 
 Task<absl::Status> Consume(ExecutionContext& context, const ConsumerNode& plan,
                            std::unique_ptr<Operator> input, RowConsumer& consumer) {

@@ -37,6 +37,9 @@ class RowConsumer {
   virtual Task<absl::Status> Join(RowConsumer& part) = 0;
 };
 
+// Joining takes time for each task, so their number grows more slowly than the work.
+double TasksForWork(double work, const Limits& limits);
+
 // `input` is the opened child of the plan, or null if the plan has a split.
 Task<absl::Status> Consume(ExecutionContext& context, const ConsumerNode& plan,
                            std::unique_ptr<Operator> input, RowConsumer& consumer);

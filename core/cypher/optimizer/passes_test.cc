@@ -78,6 +78,22 @@ TEST(PassesTest, ANewOperatorReceivesNoWeights) {
   }
 }
 
+TEST(PassesTest, RowsAreCombinedBeforeTheSplitIfMuchWorkFollows) {
+  for (const bool much : {false, true}) {
+    AggregateNode root;
+    auto& later = AddInput<ImageExpandNode>(root);
+    auto& combine = AddInput<CombineNode>(later);
+    ImageExpandNode& hop = AddImageHop(combine);
+    hop.children[0]->estimate = 1e4;
+    hop.estimate = combine.estimate = 1e6;
+    later.estimate = much ? 1e9 : 1e6;
+    combine.hashes = true;
+    combine.distinct_rows = 3e4;
+    ChooseSplits(root, {});
+    EXPECT_EQ(root.split, much ? &combine : hop.children[0].get());
+  }
+}
+
 TEST(PassesTest, APlanNeedsWhatANewOperatorReadsOfTheGraph) {
   FilterNode root;
   auto& novel = AddInput<NovelNode>(root);

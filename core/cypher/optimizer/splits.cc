@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/cypher/operators/parallel.h"
 #include "core/cypher/optimizer/passes.h"
 
 namespace graphdb::cypher {
@@ -39,12 +40,42 @@ bool AddInnerWork(const PlanNode& node, double* work) {
   return true;
 }
 
+struct Link {
+  const PlanNode* node;
+  double inner_work = 0;
+  double flow = 0;
+};
+
+// Of the links after the first, through the last.
+double WorkBetween(const Link* first, const Link* last) {
+  double work = 0;
+  for (const Link* link = first + 1; link <= last; ++link) {
+    work += link->inner_work + std::max(link->flow, link[-1].flow) * WorkPerRow(*link->node);
+  }
+  return work;
+}
+
+// A task combines only its own rows, so each task repeats the work above a Combine for the same
+// values. Where that costs more than all work below it, this drops the links below it.
+void CombineBeforeSplit(const Limits& limits, std::vector<Link>* chain) {
+  for (Link* link = chain->data(); link <= &chain->back(); ++link) {
+    const auto* const combine = dynamic_cast<const CombineNode*>(link->node);
+    if (combine == nullptr || !combine->hashes || combine->hidden) continue;
+    const double share = std::min(1.0, combine->distinct_rows / link->flow);
+    const double below = WorkBetween(chain->data(), link);
+    const double above = WorkBetween(link, &chain->back());
+    const double repeated = std::min(1.0, share * TasksForWork(below + above, limits)) - share;
+    if (repeated * above <= below) continue;
+    chain->erase(chain->begin(), chain->begin() + (link - chain->data()));
+    for (Link& later : *chain) {
+      later.flow *= share;
+      later.inner_work *= share;
+    }
+    link = chain->data();
+  }
+}
+
 void ChooseSplit(ConsumerNode& consumer, const Limits& limits) {
-  struct Link {
-    const PlanNode* node;
-    double inner_work = 0;
-    double flow = 0;
-  };
   std::vector<Link> chain = {{consumer.children[0].get()}};  // down to the lowest possible split
   while (chain.back().node->parallelism() == Parallelism::kByRows &&
          AddInnerWork(*chain.back().node, &chain.back().inner_work)) {
@@ -55,14 +86,12 @@ void ChooseSplit(ConsumerNode& consumer, const Limits& limits) {
   for (size_t i = 1; i < chain.size(); ++i) {
     chain[i].flow = FlowOf(*chain[i].node, chain[i - 1].flow);
   }
+  CombineBeforeSplit(limits, &chain);
   const auto split = std::find_if(chain.begin(), chain.end(), [&limits](const Link& link) {
     return link.flow >= limits.task_rows / kSplitRowsDivisor;
   });
   if (split == chain.end()) return;
-  double work = chain.back().flow;
-  for (auto link = split + 1; link != chain.end(); ++link) {
-    work += link->inner_work + std::max(link->flow, link[-1].flow) * WorkPerRow(*link->node);
-  }
+  const double work = chain.back().flow + WorkBetween(&*split, &chain.back());
   if (work < limits.task_rows) return;
   consumer.split = split->node;
   consumer.work_per_row = work / split->flow;

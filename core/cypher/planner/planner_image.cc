@@ -131,6 +131,7 @@ PlanPtr Planner::PlanCombine(PlanPtr plan, const Step& step) {
   if (!combines) return plan;
   auto combine = Make<CombineNode>(std::move(plan));
   combine->hashes = step.combine != Step::Combine::kNeighbors;
+  combine->distinct_rows = std::max(step.flow, 1.0);
   combine->hidden = true;  // until NarrowHops allows it
   return combine;
 }
