@@ -15,7 +15,7 @@ namespace {
 
 bool AddsData(const v1::ClientRequest& request, Gateway& gateway) {
   if (request.has_batch()) return !txn::OnlyReads(request.batch());
-  if (request.has_query()) return gateway.RequiredRole(request.query()) == v1::ROLE_WRITER;
+  if (request.has_query()) return gateway.Writes(request.query());
   return admin::AddsData(request.admin());
 }
 

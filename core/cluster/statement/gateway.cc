@@ -144,6 +144,11 @@ bool Gateway::IsRepeatable(const v1::ClientRequest& request) {
   return plan.ok() && (*plan)->is_repeatable();
 }
 
+bool Gateway::Writes(const v1::QueryRequest& query) {
+  const PlanOr plan = PlanOf(query);
+  return plan.ok() && (*plan)->is_write() && !(*plan)->needs_admin();
+}
+
 v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
   const PlanOr plan = PlanOf(query);
   if (!plan.ok()) return v1::ROLE_READER;  // it fails without running

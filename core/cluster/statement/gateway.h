@@ -62,6 +62,7 @@ class Gateway {
   bool OnlyReads(const v1::ClientRequest& request);
   // Of such a read: whether the other database must give the same rows.
   bool IsRepeatable(const v1::ClientRequest& request);
+  bool Writes(const v1::QueryRequest& query);
   v1::Role RequiredRole(const v1::QueryRequest& query);
   // Keeps long transactions alive and the read cache up to date. Call it several times a second.
   void Tick();

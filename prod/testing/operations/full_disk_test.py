@@ -34,6 +34,8 @@ class FullDiskTest(ClusterTest):
         filler = self.fill(node)
         for _ in range(2):
             self.refused(cluster.attempt("exec", "CREATE (:A)"), 1, "disk is full")
+            read = cluster.attempt("query", "LOAD CSV FROM 'file:///a.csv' AS row RETURN row")
+            self.refused(read, 1, "LOAD CSV")
             self.assertEqual(cluster.value("MATCH (a:A) RETURN count(a)"), 1)
             self.assertIn("the disk is full", cluster.cli("cluster", "status"))
             node.kill()
