@@ -153,7 +153,9 @@ class Parser {
         {"--format",
          absl::StrCat(absl::StrJoin(formats, " or "), " (default: ", formats.front(), ")"),
          &flags_.format, "FORMAT"},
-        {"--timeout", "Time limit (default: 30; 600 for exec; none to read the whole graph)",
+        {"--timeout",
+         "Time limit (default: 30; 600 for exec, shell and CSV imports; none to read the whole "
+         "graph)",
          &timeout_s_, "SECONDS", false, Option::Range{1, kTimeoutSecondsMax}}};
   }
 

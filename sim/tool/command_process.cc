@@ -1,11 +1,11 @@
 #include "sim/tool/command_process.h"
 
-#include <fcntl.h>      // LINT-OK(include): the user's command runs outside the simulation
-#include <poll.h>       // LINT-OK(include): as above
-#include <signal.h>     // LINT-OK(include): as above
-#include <sys/prctl.h>  // LINT-OK(include): as above
-#include <sys/wait.h>   // LINT-OK(include): as above
-#include <unistd.h>     // LINT-OK(include): as above
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>  // LINT-OK(include): the command runs outside the simulation
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>  // LINT-OK(include): as above
 
 #include <cerrno>
 #include <cstdio>

@@ -6,7 +6,7 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr char kMutateHelp[] = "Plant the bug with this ID (see docs/mutants.md)";
+constexpr char kMutateHelp[] = "Plant the bug with this ID (see sim/mutants/mutants.txt)";
 constexpr char kJobsHelp[] = "Number of worker processes (default: all cores)";
 constexpr char kCommitHelp[] =
     "Commit that this program was built from (default: $GRAPHDB_COMMIT, or as in --version)";
@@ -84,8 +84,8 @@ CommandSpec Test() {
           {"--record", "FILE", "Save the first run, for rehearse --recording"},
           {"--verbose", "", "Print each statement, and the output of the command"},
       },
-      R"(The command follows --. It gets NEO4J_URI, NEO4J_USERNAME and NEO4J_PASSWORD, and a new database
-for each run. It runs once without faults, and then once for each kind of transaction and each fault.
+      R"(The command follows --. It gets NEO4J_URI, NEO4J_USERNAME and NEO4J_PASSWORD, and a new
+database for each run. It runs once without faults, then for each kind of transaction and fault.
 
 Examples:
   graphdb-sim test -- npm test
@@ -270,7 +270,8 @@ CommandSpec Mutants() {
               {"--seeds", "N", "Most seeds to try from each seed base (default: 100000)"},
               {"--seconds", "S", "Stop after S seconds of CPU time (default: no limit)"},
               {"--shrink", "S", "Seconds for shrinking each failure (default: 60)"},
-              {"--table", "FILE", "Result table to resume and update (default: sim/mutants/results.md)"},
+              {"--table", "FILE",
+               "Result table to resume and update (default: sim/mutants/results.md)"},
               {"--forget", "", "Discard the earlier results of the selected bugs"},
               {"--jobs", "N", kJobsHelp},
           },

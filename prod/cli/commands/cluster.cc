@@ -261,7 +261,7 @@ Json StatusJson(const v1::ClusterStatus& status) {
 }
 
 void AddClusterCommands(CommandSet* set) {
-  set->AddGroup("cluster", "Check the cluster, control its upgrades, and replace its key.");
+  set->AddGroup("cluster", "Check, scrub, upgrade or recover the cluster, or replace its key.");
   const auto wait = std::make_shared<bool>(false);
   set->Add(
       {.name = "cluster status",

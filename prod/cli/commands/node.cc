@@ -153,7 +153,8 @@ void AddAutoRepairCommands(CommandSet* set) {
   set->Add({.name = "node auto-repair enable",
             .summary = "Move the replicas of a node that stays down to the other nodes.",
             .details = "The node receives replicas again when it returns. Nothing is moved while\n"
-                       "several nodes are down, or if no other node can take the replicas.",
+                       "more than one node and more than a fifth of the nodes are down, or if no\n"
+                       "other node can take the replicas.",
             .examples = {"node auto-repair enable --after 15m"},
             .options = {{"--after", "How long the node must be down (default: 10m)", after.get(),
                          "PERIOD"}},
