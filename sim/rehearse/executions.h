@@ -30,9 +30,10 @@ class Executions {
  private:
   static constexpr char kMark[] = "graphdb.rehearse";
 
-  static size_t MarkOf(const v1::QueryRequest& query) {
+  size_t MarkOf(const v1::QueryRequest& query) const {
     for (const v1::MapEntry& entry : query.parameters().entries()) {
-      if (entry.key() == kMark) return static_cast<size_t>(entry.value().int_value());
+      const auto mark = static_cast<size_t>(entry.value().int_value());
+      if (entry.key() == kMark && mark < inputs_.size()) return mark;
     }
     return 0;
   }

@@ -58,7 +58,11 @@ ServedDeployment::~ServedDeployment() {
 }
 
 Deployment::Setup ServedDeployment::SetupOf(Side side, const ServeSettings& settings) {
-  return ServerSetup(side, ServedOptions(settings.seed, side), &network_, settings.clock_unix_ms);
+  Deployment::Setup setup =
+      ServerSetup(side, ServedOptions(settings.seed, side), &network_, settings.clock_unix_ms);
+  // No client can tell, and the audit of the logs reads whole segments.
+  setup.options.knobs.log_segment_bytes = 1u << 20;
+  return setup;
 }
 
 bool ServedDeployment::Start(absl::string_view snapshot) {
