@@ -119,8 +119,13 @@ void LoginGate::OnSpent(std::shared_ptr<ReadMeter> meter) {
 // More credit before they have all been counted would let them pile up inside gRPC.
 // NOLINTNEXTLINE(misc-no-recursion): the callback does not run on the caller's stack.
 void LoginGate::ReviewWhenSettled(std::shared_ptr<ReadMeter> meter, uint64_t entered_max) {
+  const uint64_t bytes_read = meter->bytes_read();
   // NOLINTNEXTLINE(misc-no-recursion): as above.
-  auto review = [this, meter = std::move(meter), entered_max, before = entered_] {
+  auto review = [this, meter = std::move(meter), entered_max, bytes_read, before = entered_] {
+    // Another review has granted credit meanwhile, and the calls in those bytes are not counted.
+    if (meter->bytes_read() != bytes_read && meter->spent()) {
+      return ReviewWhenSettled(meter, entered_ + kCallsBeforeReviewMax);
+    }
     if (entered_ == before || entered_ >= entered_max) return Review(*meter);
     ReviewWhenSettled(meter, entered_max);
   };

@@ -56,6 +56,13 @@ ssize_t ReceiveFromKernel(int descriptor, msghdr* message, int flags) {
   return syscall(SYS_recvmsg, descriptor, message, flags);
 }
 
+// gRPC polls for edges. Setting SO_RCVLOWAT, here to its default, makes Linux report unread input
+// as a new edge.
+void SignalUnreadInput(int descriptor) {
+  const int bytes = 1;
+  (void)setsockopt(descriptor, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
+}
+
 }  // namespace
 
 ino_t SocketInode(int descriptor) {
@@ -106,6 +113,12 @@ ssize_t ReadMeter::Receive(int descriptor, msghdr* message, int flags) {
                             : meter->ReceiveWithin(credit, message);
   }
   if (meter->closed_) return 0;
+  // gRPC reads until it is refused, and only then parses. Its next read shows that it has done so.
+  if (std::exchange(meter->unparsed_, false)) {
+    SignalUnreadInput(descriptor);
+    errno = EAGAIN;
+    return -1;
+  }
   const bool reported = std::exchange(meter->spent_, true);
   lock.unlock();
   if (!reported) meter->on_spent_(meter);
@@ -128,6 +141,7 @@ ssize_t ReadMeter::ReceiveWithin(size_t credit, msghdr* message) {
   if (bytes <= 0) return bytes;
   const std::lock_guard<std::mutex> lock(Meters().mutex);
   bytes_read_ += static_cast<uint64_t>(bytes);
+  unparsed_ = true;
   return bytes;
 }
 
@@ -170,12 +184,8 @@ void ReadMeter::Unlist() {
   erase(Meters().by_descriptor, descriptor_);
 }
 
-// gRPC polls for edges. Setting SO_RCVLOWAT, here to its default, makes Linux report unread input
-// as a new edge.
 void ReadMeter::Resume() {
-  if (!std::exchange(spent_, false) || !OwnsDescriptor()) return;
-  const int bytes = 1;
-  (void)setsockopt(descriptor_, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof(bytes));
+  if (std::exchange(spent_, false) && OwnsDescriptor()) SignalUnreadInput(descriptor_);
 }
 
 }  // namespace graphdb::prod

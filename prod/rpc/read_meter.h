@@ -6,7 +6,8 @@
 //
 // Invariants:
 //   1. No byte is read beyond the credit. The sender is then held back by TCP.
-//   2. `on_spent` is called once each time that a read finds no credit left.
+//   2. `on_spent` is called once each time that more input waits, no credit is left, and gRPC has
+//      parsed what it has read.
 //
 // Thread-safe, except for `notes`.
 #pragma once
@@ -68,6 +69,7 @@ class ReadMeter {
   const OnSpent on_spent_;
   uint64_t bytes_read_ = 0;
   uint64_t bytes_granted_ = kStepBytes;
+  bool unparsed_ = false;  // gRPC may not have parsed the last bytes yet
   bool spent_ = false;
   bool closed_ = false;
   std::any notes_;
