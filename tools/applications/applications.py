@@ -6,6 +6,7 @@
 import importlib
 import os
 import sys
+import time
 import uuid
 from typing import Any
 
@@ -39,7 +40,7 @@ def comment(session: Any) -> None:
                 tx.run(f"MATCH (p:Page) {guard} SET p.comments = p.comments + $key", key=KEY)
             return
         except (neo4j.exceptions.DriverError, neo4j.exceptions.TransientError):
-            continue
+            time.sleep(1)  # a cutover refuses transactions for a moment
     raise RuntimeError("the comment was not stored")
 
 
