@@ -200,6 +200,11 @@ Task<std::set<NodeId>> FindDownNodes(const control::Context& context, const v1::
     v1::Topology planned = meta.topology();
     return EditTopology(command, meta, &planned, without).ok();
   };
+  // `node list` shows such a node as active, but it cannot answer until its admission has arrived.
+  const auto is_being_admitted = [&meta](NodeId node) {
+    const v1::MetaMember* const member = shard::FindMember(meta, node);
+    return member != nullptr && !member->has_key();
+  };
   v1::NodeRequest request;
   request.mutable_status();
   const Instant begun = context.env.clock.Monotonic();
@@ -219,7 +224,8 @@ Task<std::set<NodeId>> FindDownNodes(const control::Context& context, const v1::
     }
     if (down.empty() || !fits({})) co_return down;
     const bool late = context.env.clock.Monotonic() - begun >= kDestinationReturnsWithin;
-    if (probes >= kProbesMin && (late || fits(down))) co_return down;
+    const bool dispensable = fits(down) && absl::c_none_of(down, is_being_admitted);
+    if (probes >= kProbesMin && (late || dispensable)) co_return down;
     (void)co_await context.router.Sleep(kCensusPause);
   }
 }

@@ -25,7 +25,10 @@ void Admission::Start() {
 void Admission::Greet() {
   bool all_known = true;
   for (const NodeId node : AllPeers(options_)) {
-    all_known = all_known && host_.MemberStore(node).has_value();
+    // A member that has not confirmed the key may have missed its admission.
+    const v1::MetaMember* const member = shard::FindMember(host_.Meta(), node);
+    all_known =
+        all_known && member != nullptr && (member->has_key() || !shard::HasTopology(host_.Meta()));
   }
   // The short period runs on, so that a node that has just been added or replaced waits little.
   env_.scheduler.After(kGreetEvery, "admission.greet", [this] { Greet(); });
