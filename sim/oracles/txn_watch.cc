@@ -184,7 +184,7 @@ void TxnWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& de
   if (decision.commit_ts == Timestamp()) return;
   txn.commits.insert(decision.commit_ts);
   if (decision.one_shard && txn.first_alone == Timestamp()) txn.first_alone = decision.commit_ts;
-  if (decision.one_shard) txn.alone.emplace_back(group, index);
+  if (decision.one_shard) txn.alone.emplace(decision.commit_ts, Entry(group, index));
   txn.resolved = txn.resolved || resolves;
 }
 
@@ -195,10 +195,10 @@ void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batc
   });
 }
 
-bool TxnWatch::WasRefused(const Txn& txn) const {
-  return !txn.alone.empty() && !txn.resolved &&
-         absl::c_all_of(txn.alone, [this](const Entry& entry) {
-           const auto applied = stored_versions_.find(entry);
+bool TxnWatch::WasRefused(const Txn& txn, Timestamp commit) const {
+  const auto [first, end] = txn.alone.equal_range(commit);
+  return first != end && !txn.resolved && std::all_of(first, end, [this](const auto& copy) {
+           const auto applied = stored_versions_.find(copy.second);
            return applied != stored_versions_.end() && !applied->second;
          });
 }
@@ -212,12 +212,12 @@ std::vector<v1::TxnWrite> TxnWatch::WritesOf(const Txn& txn) {
 }
 
 std::string TxnWatch::FindEffect(const Txn& txn, Versions* versions, Timestamp* commit,
-                                 Clue* clue) {
+                                 Clue* clue) const {
   const std::vector<v1::TxnWrite> writes = WritesOf(txn);
   std::set<Timestamp> effects;
   for (const v1::TxnWrite& write : writes) {
     for (const Timestamp ts : txn.commits) {
-      if (versions->Has(write.key(), ts)) effects.insert(ts);
+      if (versions->Has(write.key(), ts) && !WasRefused(txn, ts)) effects.insert(ts);
     }
   }
   if (effects.size() > 1) {
@@ -351,7 +351,6 @@ MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::
   const Names names(writes);
   std::map<Request, Timestamp> carried_out;
   for (const auto& [start, txn] : txns_) {
-    if (WasRefused(txn)) continue;
     Timestamp commit;
     Clue clue;
     std::string wrong = FindEffect(txn, &versions, &commit, &clue);

@@ -64,15 +64,15 @@ class TxnWatch {
     std::map<ShardId, uint32_t> pieces;  // that each shard was to get; 0: its part is whole
     std::set<Timestamp> commits;         // proposed; at most one of them took effect
     Timestamp first_alone;               // of the first copy, where one shard commits it; 0: none
-    std::vector<Entry> alone;            // the entries that commit it on one shard
-    bool resolved = false;               // as committed
+    std::multimap<Timestamp, Entry> alone;  // the entries that commit it on one shard
+    bool resolved = false;                  // as committed
   };
   class Versions;
   class Names;
 
-  // Whether it was to commit on one shard, and none of those entries stored a version. A copy from
-  // another database may still have a version with the same key and timestamp.
-  bool WasRefused(const Txn& txn) const;
+  // Whether it was to commit on one shard at `commit`, and no such entry stored a version. A copy
+  // from another database may still have a version with the same key and timestamp.
+  bool WasRefused(const Txn& txn, Timestamp commit) const;
   // Of all its parts.
   static std::vector<v1::TxnWrite> WritesOf(const Txn& txn);
   // As FindEffect.
@@ -80,7 +80,7 @@ class TxnWatch {
   std::string CheckPieces(const Txn& txn, Clue* clue) const;
   // What is wrong, to follow the transaction's name; empty: nothing. Leaves the timestamp
   // at which it took effect; 0: never.
-  static std::string FindEffect(const Txn& txn, Versions* versions, Timestamp* commit, Clue* clue);
+  std::string FindEffect(const Txn& txn, Versions* versions, Timestamp* commit, Clue* clue) const;
   std::string CheckTouched(Timestamp start, Timestamp commit, const Txn& txn,
                            const Versions& versions, const Names& names) const;
   // Who wrote the version of the key, as Names names it.

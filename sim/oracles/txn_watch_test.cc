@@ -54,7 +54,7 @@ class TxnWatchTest : public testing::Test {
     decision.part = std::make_shared<v1::TxnPart>(std::move(part));
     decision.piece = piece_;
     decision.pieces = pieces_;
-    watch_.OnCommitted(ShardId(shard), LogIndex(1), decision);
+    watch_.OnCommitted(ShardId(shard), index_, decision);
   }
   void Decided(uint64_t start, uint64_t commit) {
     DecisionView decision;
@@ -81,6 +81,7 @@ class TxnWatchTest : public testing::Test {
   std::vector<WriteOutcome> writes_;
   std::vector<GraphCount> counts_;
   uint64_t request_ = 0;  // of what begins now; 0: each is one of its own
+  LogIndex index_{1};
   uint32_t piece_ = 0;
   uint32_t pieces_ = 0;
 };
@@ -95,6 +96,20 @@ TEST_F(TxnWatchTest, ACopiedVersionIsNotTheEffectOfARefusedWrite) {
   storage::PutVersion(&batch, Key(1), Timestamp(20), "copied");
   watch_.OnApplied(ShardId(0), LogIndex(1), batch);
   EXPECT_TRUE(watch_.Check(kv_, {}, {}, {}, /*holds_copies=*/true).has_value());
+}
+
+TEST_F(TxnWatchTest, ACopiedVersionIsNotTheEffectOfARepeatedCommit) {
+  Begins(0, 10, Writes({1}), 20);
+  Version(1, 20);
+  index_ = LogIndex(2);
+  Begins(0, 10, Writes({1}), 30);
+  Version(1, 30);
+  env::KvBatch batch;
+  watch_.OnApplied(ShardId(0), index_, batch);
+  EXPECT_FALSE(watch_.Check(kv_, {}, {}, {}, /*holds_copies=*/true).has_value());
+  storage::PutVersion(&batch, Key(1), Timestamp(30), "v");
+  watch_.OnApplied(ShardId(0), index_, batch);
+  EXPECT_THAT(Wrong(), testing::HasSubstr("took effect twice"));
 }
 
 TEST_F(TxnWatchTest, TakesEffectWholeOrNotAtAll) {
