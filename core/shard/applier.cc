@@ -175,6 +175,11 @@ absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
   if (txn.start_ts() < state_.start_ts_floor() && !GRAPHDB_MUTANT("rule-T6.start-floor")) {
     GRAPHDB_COVER("shard.below_start_floor");
     Refuse(v1::VERDICT_TOO_OLD, "the transaction is older than txn.life");
+    if (ServesClients(state_) || GRAPHDB_MUTANT("rule-M3.follower-redirects")) return false;
+    // A follower's floor rises with the primary's timestamps, so a new attempt would be too old as
+    // well. A redirect promises that nothing was committed, which is unknown once it is forgotten.
+    GRAPHDB_ASSIGN_OR_RETURN(const bool forgotten, Forgotten(txn.session(), txn.sequence()));
+    if (!forgotten) RefusesWrites(Timestamp(txn.start_ts()));
     return false;
   }
   GRAPHDB_ASSIGN_OR_RETURN(const auto fence,

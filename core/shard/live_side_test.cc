@@ -137,6 +137,23 @@ TEST(LiveRoleTest, OnlyAPrimaryAcceptsWrites) {
   }));
 }
 
+TEST(LiveRoleTest, AFollowerRedirectsAWriteBelowItsFloor) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.follower-redirects", [] {
+    Side side(v1::LIVE_FOLLOWER);
+    side.RaiseFloors(100, 100);
+    return side.Commit(1, 2, WriteOf(1)) == v1::VERDICT_MOVED &&
+           side.Prepare(3, WriteOf(1)) == v1::VERDICT_MOVED;
+  }));
+}
+
+TEST(LiveRoleTest, AForgottenCommitIsNotRedirected) {
+  Side side(v1::LIVE_PRIMARY);
+  ASSERT_EQ(side.Commit(1, 2, WriteOf(1)), v1::VERDICT_DONE);
+  side.RaiseFloors(100, 100);
+  side.Set(Role(v1::LIVE_FENCED, 2, 1));
+  EXPECT_EQ(side.Commit(1, 2, WriteOf(1)), v1::VERDICT_TOO_OLD);
+}
+
 TEST(LiveRoleTest, ADelayedRoleHasNoEffect) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-M3.epoch", [] {
     Side side(v1::LIVE_PRIMARY);

@@ -154,6 +154,8 @@ constexpr PlantedLive kPlantedLive[] = {
     {"rule-M3.digest-covers-values", "digest", "steps=start,sync"},
     {"rule-M3.digests-equal", "switch", "steps=start,sync,damage:2,cutover"},
     {"rule-M3.follower-refuses", "fence", "direct_percent=100 steps=start,sync,cutover,wait+2000"},
+    {"rule-M3.follower-redirects", "fence",
+     "retention_periods=4 cluster_oracle=90000000 steps=start,sync,cutover,wait+8000"},
     {"rule-M3.epoch", "epoch", "late_percent=30 steps=start,sync,cutover,rollback,cutover"},
     {"rule-M3.abort-needs-source", "transition", "steps=start,sync,cutover,abort"},
     {"rule-M3.abandoned-stops", "liveness", "steps=start,sync,cutover,lose-cluster,wait+10"},

@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/shard_control.h"
+#include "core/shard/hold_table.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
 
@@ -50,6 +51,16 @@ absl::Status CheckOwnWrites(const v1::ShardControlReply& shard, Timestamp at) {
   return absl::OkStatus();
 }
 
+// A shard also refuses a hold that the release of a later one has overtaken. A client that asks a
+// follower for its feed causes such a release.
+bool MayTakeAgain(const ControlReplies& replies, uint64_t follows_stream) {
+  if (follows_stream == 0 || GRAPHDB_MUTANT("rule-B7.takes-hold-again")) return false;
+  return absl::c_all_of(replies, [follows_stream](const v1::ShardControlReply& one) {
+    return shard::Follows(one.live().role(), follows_stream) &&
+           static_cast<size_t>(one.holds_size()) < shard::kHoldsMax;
+  });
+}
+
 }  // namespace
 
 Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, v1::HoldKind kind,
@@ -77,7 +88,8 @@ Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, 
     begin = replies.status();
   } else if (!AnyRefused(*replies)) {
     begin = co_await NewTimestamp(context);
-  } else if (replies->front().live().role().mode() == v1::LIVE_FOLLOWER) {
+  } else if (replies->front().live().role().mode() == v1::LIVE_FOLLOWER &&
+             !MayTakeAgain(*replies, follows_stream)) {
     begin = absl::FailedPreconditionError("this database is not the primary of its live migration");
   }
   if (!begin.ok()) {

@@ -44,7 +44,7 @@ class Ending {
   bool LeaveLostCluster();
   bool CheckReturningCluster();
   bool CheckService();
-  bool CheckRefusesWrites(Side side);
+  bool CheckRefuses(Side side, const v1::BatchRequest& batch);
   bool CheckGraph(Side side, const LedgerGraph& graph);
   bool CheckDelta(const LedgerGraph& graph);
 
@@ -271,14 +271,19 @@ bool Ending::CheckService() {
   for (const v1::BatchRequest& batch : ReadsOf(parts_.clients.NodeIds(), kNodesPerRead)) {
     if (!parts_.clients.Require(batch, /*write=*/false, hosts.back())) return false;
   }
-  return !watch_.cluster_attached() || CheckRefusesWrites(OtherSide(watch_.primary()));
+  if (!watch_.cluster_attached()) return true;
+  // An update is refused when it reads, and a new node only when it commits.
+  v1::BatchRequest creation;
+  creation.add_ops()->mutable_create_node();
+  const Side other = OtherSide(watch_.primary());
+  return CheckRefuses(other, parts_.clients.AnchorUpdate()) && CheckRefuses(other, creation);
 }
 
-bool Ending::CheckRefusesWrites(Side side) {
+bool Ending::CheckRefuses(Side side, const v1::BatchRequest& batch) {
   const Duration end = deployment_.now() + Deployment::kLimit;
   for (;;) {
     const LiveHistory::Request* const write =
-        parts_.clients.Run(parts_.clients.AnchorUpdate(), /*write=*/true, Host::Node(side, 0));
+        parts_.clients.Run(batch, /*write=*/true, Host::Node(side, 0));
     if (write == nullptr) return false;
     const v1::ErrorInfo& error = write->response.error();
     const std::optional<Host> named = parts_.network.HostAt(error.leader_hint());
