@@ -117,7 +117,9 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
       }
     }
     NoteAwaited(Timestamp(request.status().awaits_scans_at()));
-    context_.host.ExpectUsers(request.status().users_revision());
+    if (const uint64_t revision = request.status().users_revision(); revision != 0) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await admin::AwaitOwnUsers(context_, revision));
+    }
   } else if (request.has_replica_logs() || request.has_force_group()) {
     if (request.has_force_group()) {
       GRAPHDB_CO_RETURN_IF_ERROR(admin::ForceOwnGroup(context_, request.force_group()));

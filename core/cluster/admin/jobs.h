@@ -42,6 +42,8 @@ control::JobResult Membership(control::JobRef job);
 
 // users.cc
 control::JobResult Users(control::JobRef job);
+// Waits for a limited time until this node has stored that revision of the list of users.
+Task<absl::Status> AwaitOwnUsers(const control::Context& context, uint64_t revision);
 
 // recover.cc
 v1::ReplicaLogs OwnReplicaLogs(const control::Context& context);

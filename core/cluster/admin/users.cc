@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/topology_store.h"
@@ -15,6 +16,8 @@ namespace graphdb::cluster::admin {
 namespace {
 
 constexpr int kOffersMax = 20;
+constexpr Duration kStoreUsersWithin = Duration::Seconds(4);
+constexpr Duration kPollUsersEvery = Duration::Milliseconds(10);
 
 absl::Status Check(const v1::UserRequest& request) {
   if (request.has_list()) return absl::OkStatus();
@@ -68,13 +71,20 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
           : name + " is the last admin; add another, or remove the other users first");
 }
 
-// From its answer on, a node admits no client under the older list of users.
+// From its answer on, a node admits no client under the older list of users, even after a crash.
 Task<bool> TellNodes(const control::Context& context, uint64_t revision, v1::UserList* list) {
   v1::NodeRequest request;
   request.mutable_status()->set_users_revision(revision);
   const std::vector<NodeId> nodes = AllPeers(context.options);
-  std::vector<Completion<control::NodeAnswer>> answers =
-      context.AskAll(request, control::kAskNodeFor);
+  std::vector<Completion<control::NodeAnswer>> answers(context.options.peers.size());
+  for (const NodeId node : nodes) {
+    const bool is_up = node == context.options.self || context.router.Hears(node);
+    const Duration timeout = control::kAskNodeFor + (is_up ? kStoreUsersWithin : Duration());
+    Spawn(context.AskNode(node, request, timeout),
+          [answer = answers[node.value()]](control::NodeAnswer given) mutable {
+            answer.Resolve(std::move(given));
+          });
+  }
   for (const NodeId node : nodes) {
     const control::NodeAnswer answer = co_await answers[node.value()];
     if (!answer.ok()) list->add_nodes_not_reached(context.NodeName(node));
@@ -83,6 +93,18 @@ Task<bool> TellNodes(const control::Context& context, uint64_t revision, v1::Use
 }
 
 }  // namespace
+
+Task<absl::Status> AwaitOwnUsers(const control::Context& context, uint64_t revision) {
+  context.host.ExpectUsers(revision);
+  const Instant end = context.env.clock.Monotonic() + kStoreUsersWithin;
+  while (context.host.stored_users() < revision && !GRAPHDB_MUTANT("rule-A3.users-stored")) {
+    if (context.env.clock.Monotonic() >= end) {
+      co_return absl::UnavailableError("the node has not stored the change of users yet");
+    }
+    (void)co_await context.router.Sleep(kPollUsersEvery);
+  }
+  co_return absl::OkStatus();
+}
 
 control::JobResult Users(control::JobRef job) {
   const control::Context& context = job->context;

@@ -54,6 +54,8 @@ class ControlHost {
   virtual absl::Status ForceAlone(ShardId group, Term term, std::string command) = 0;
   virtual txn::TransactionManager& transactions() = 0;
 
+  // The revision of the list of users that would survive a crash of this node.
+  virtual uint64_t stored_users() const { return 0; }
   virtual bool holds_version() const { return false; }
   // The hold of the cluster version as this node knows it.
   virtual v1::UpgradeHold upgrade_hold() const { return {}; }

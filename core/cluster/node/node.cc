@@ -25,6 +25,7 @@
 #include "core/cluster/node/first_state.h"
 #include "core/cluster/node/handover.h"
 #include "core/cluster/node/start_checks.h"
+#include "core/cluster/node/stored_users.h"
 #include "core/cluster/node/upgrade.h"
 #include "core/cluster/node/write_room.h"
 #include "core/cluster/peer/identity.h"
@@ -141,6 +142,7 @@ class Node::Impl final : public PeerHandler,
     return presence_.HasStoppedAsOutdated(node);
   }
   void ExpectUsers(uint64_t revision) override { gate_.ExpectUsers(revision); }
+  uint64_t stored_users() const override { return stored_users_.revision(); }
   absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
   txn::TransactionManager& transactions() override { return gateway_.transactions(); }
   v1::UpgradeHold upgrade_hold() const override { return roster_.upgrade_hold(); }
@@ -173,6 +175,7 @@ class Node::Impl final : public PeerHandler,
   PeerLink link_{env_, identity_, *this};
   Router router_{options_, env_, link_, *this};
   GroupTable groups_{options_, env_, identity_, link_, router_, [this] { OnMeta(); }};
+  StoredUsers stored_users_{groups_, roster_};
   Bootstrap bootstrap_{options_, env_, link_, identity_, *this};
   Admission admission_{options_, env_, link_, identity_, *this};
   Presence presence_{options_, env_, identity_, link_, roster_, groups_};
@@ -322,10 +325,8 @@ void Node::Impl::StartGroups() {
 }
 
 void Node::Impl::OnMeta() {
-  const bool new_users = Meta().users().revision() > roster_.record().users_revision();
   roster_.Follow(Meta());
-  // After a restart without a quorum, the engine is all that tells who may log in.
-  if (new_users) groups_.Flush([](const absl::Status&) {});
+  stored_users_.Follow();
 }
 
 // ---- time ------------------------------------------------------------------

@@ -60,6 +60,8 @@ class Roster {
   // Below cluster version 4 there is no record, and the hold lasts only as long as the process.
   // `saved` may be null.
   void MergeHold(const v1::UpgradeHold& hold, Saved saved);
+  // `saved` runs once the present record is durable.
+  void Save(Saved saved);
 
  private:
   void TakeKey(const v1::MetaStateView& meta);
@@ -67,7 +69,6 @@ class Roster {
   void TakeMembers(const v1::Topology& topology);
   void UpdateOptions();
   void UpdateNetwork(const v1::MetaStateView& meta);
-  void Save(Saved saved);
   void WriteFile();
 
   NodeOptions& options_;

@@ -105,6 +105,45 @@ TEST(DrillsTest, PlantedBugsAreNoticed) {
   EXPECT_TRUE(Finds(Drill::kRebuild, "rule-P4.outdated-stops"));
 }
 
+Console FormWithAdmin(Deployment& deployment) {
+  deployment.Form();
+  deployment.EndFaults();
+  deployment.outside().LogIn("root");
+  Console console(deployment, "users");
+  AwaitWhole(console);
+  console.Insist(AdminCommand("user { add { name: 'root' role: ROLE_ADMIN } }"));
+  return console;
+}
+
+// Every node crashes when a change of users is acknowledged, and only one of them restarts.
+std::string FirstForgottenChangeOfUsers(const char* mutant) {
+  SetActiveMutant(mutant);
+  std::string failure;
+  for (uint32_t seed = 1; seed <= 12 && failure.empty(); ++seed) {
+    Deployment deployment(seed, std::nullopt,
+                          {Options(Drill::kNone, seed), ClusterProgramFactory()}, {});
+    Console console = FormWithAdmin(deployment);
+    if (seed % 2 == 0) {
+      console.Insist(AdminCommand("user { add { name: 'ada' role: ROLE_ADMIN } }"));
+      console.Insist(AdminCommand("user { remove: 'ada' }"));
+    }
+    for (const NodeId node : console.nodes()) console.Crash(node);
+    const NodeId survivor(seed % 3);
+    console.Restart(survivor);
+    console.SetGateways({survivor});
+    console.ExpectRefusal(As("ada", AdminCommand("raft_stats {}")), v1::NOT_LOGGED_IN, "");
+    console.Insist(AdminCommand("raft_stats {}"));
+    failure = deployment.SoFar().message;
+  }
+  SetActiveMutant("");
+  return failure;
+}
+
+TEST(DrillsTest, AnAcknowledgedChangeOfUsersSurvivesARestartWithoutAQuorum) {
+  EXPECT_EQ(FirstForgottenChangeOfUsers(""), "");
+  EXPECT_NE(FirstForgottenChangeOfUsers("rule-A3.users-stored"), "");
+}
+
 // The last node hears of a change of users from its peers, but never receives it from the leader.
 // Returns false if it leads the meta group or receives the change after an election.
 bool LoseAChangeOfUsers(Console& console, NodeId survivor) {
@@ -125,12 +164,7 @@ TEST(DrillsTest, ASurvivorThatHasLostAChangeOfUsersCanBeRecoveredAfterARestart) 
   for (const uint64_t seed : {1, 2, 4, 5, 7, 8}) {
     Deployment deployment(seed, std::nullopt,
                           {Options(Drill::kNone, seed), ClusterProgramFactory()}, {});
-    deployment.Form();
-    deployment.EndFaults();
-    deployment.outside().LogIn("root");
-    Console console(deployment, "users");
-    AwaitWhole(console);
-    console.Insist(AdminCommand("user { add { name: 'root' role: ROLE_ADMIN } }"));
+    Console console = FormWithAdmin(deployment);
     console.Insist(AdminCommand("user { add { name: 'ada' role: ROLE_READER } }"));
     console.RunFor(Duration::Seconds(2));
     const NodeId survivor(2);

@@ -19,8 +19,7 @@ namespace {
 
 constexpr char kReader[] = "drill_reader";
 constexpr char kWriter[] = "drill_writer";
-// A node that has applied a change has stored it after this long.
-constexpr Duration kStoredWithin = Duration::Seconds(1);
+constexpr Duration kStartsAloneWithin = Duration::Milliseconds(1500);
 
 struct User {
   v1::Role role = v1::ROLE_NONE;
@@ -70,6 +69,7 @@ class UsersDrill {
     ProbeAll();
     Execute(Add("ada", v1::ROLE_WRITER));
     if (!world_.options().users) Execute(Add(kAdminUser, v1::ROLE_ADMIN));
+    if (console_.rng().Chance(1, 3)) RebootAlone();
     AddConcurrently();
     for (uint64_t steps = 1 + console_.rng().Below(4); steps > 0 && console_.ok(); --steps) Step();
     console_.Calm();
@@ -81,15 +81,6 @@ class UsersDrill {
   }
 
  private:
-  // Which versions of the users a node may still go by. They are places in `history_`.
-  struct Knowledge {
-    uint64_t incarnation = 0;
-    size_t told = 0;     // a command has reached this incarnation with it
-    size_t applied = 0;  // this incarnation has served a client under it, at `applied_at`
-    Duration applied_at;
-    size_t stored = 0;  // it survives a crash
-  };
-
   // The drill leaves the users of the workloads as they are.
   void AdoptUsers() {
     const v1::UserList list = console_.Insist(AdminCommand("user { list: true }")).admin().users();
@@ -144,14 +135,23 @@ class UsersDrill {
       result = console_.Settle(request);
     }
     Judge(request.admin().user(), result, repeated);
+    if (console_.rng().Chance(1, 3)) RebootAlone();
     ProbeAll();
     if (console_.rng().Chance(1, 3)) {
-      console_.RunFor(kStoredWithin + Console::kPoll);
-      ProbeAll();
       console_.Reboot(console_.DrawNode());
       console_.RunFor(console_.rng().UniformDuration(Duration::Milliseconds(50)));
       ProbeAll();
     }
+  }
+
+  // Without its peers, the node can go only by what it has stored.
+  void RebootAlone() {
+    const NodeId node = console_.DrawNode();
+    console_.Isolate(node);
+    console_.Reboot(node);
+    console_.RunFor(kStartsAloneWithin);
+    ProbeAll();
+    console_.HealNetwork();
   }
 
   void Execute(const v1::ClientRequest& request) {
@@ -205,28 +205,21 @@ class UsersDrill {
                           "the answer differs from the model of the users", result);
     if (request.has_list()) return;
     for (const NodeId node : console_.nodes()) {
-      // A node that has restarted since the request was sent may have been reached before that.
-      const bool same_start = knowledge_[node].incarnation == world_.incarnation(node);
-      if (same_start && !absl::c_linear_search(list.nodes_not_reached(), NodeName(node))) {
-        knowledge_[node].told = history_.size() - 1;
+      if (!absl::c_linear_search(list.nodes_not_reached(), NodeName(node))) {
+        told_[node] = history_.size() - 1;
       }
     }
   }
 
   void ProbeAll() {
     for (const NodeId node : console_.nodes()) {
-      Knowledge& known = knowledge_[node];
       if (!world_.Up(node)) continue;
-      if (known.incarnation != world_.incarnation(node)) {
-        known = {world_.incarnation(node), known.stored, known.stored, world_.now(), known.stored};
-      }
-      if (world_.now() - known.applied_at > kStoredWithin) known.stored = known.applied;
-      for (const std::string& name : names_) Probe(node, name, &known);
+      for (const std::string& name : names_) Probe(node, name);
     }
   }
 
   // A node answers these requests without the others, so only its list of users can refuse them.
-  void Probe(NodeId node, const std::string& name, Knowledge* known) {
+  void Probe(NodeId node, const std::string& name) {
     const bool needs_admin = console_.rng().Chance(1, 2);
     const v1::Role needed = needs_admin ? v1::ROLE_ADMIN : v1::ROLE_READER;
     const CallResult result = console_.Call(
@@ -238,15 +231,12 @@ class UsersDrill {
     const auto explains = [&](const Users& users) {
       return DenialOf(RoleIn(users, name), needed) == denial;
     };
-    const auto oldest = history_.begin() + static_cast<int64_t>(known->told);
+    const auto oldest = history_.begin() + static_cast<int64_t>(told_[node]);
     console_.Expect(
         std::any_of(oldest, history_.end(), explains),
         absl::StrCat(NodeName(node), " treats user ", name,
                      " by an outdated or wrong list of users\n    answer: ", Describe(result)),
         {.nodes = {node}, .groups = {kMetaGroup}});
-    if (known->applied == known->told) return;
-    known->applied = known->told;
-    known->applied_at = world_.now();
   }
 
   // What the server program learns from its node when it checks a login.
@@ -327,7 +317,8 @@ class UsersDrill {
   World& world_;
   const std::vector<std::string> names_ = {"ada", "bob", "cy"};
   std::vector<Users> history_ = {Users()};
-  std::map<NodeId, Knowledge> knowledge_;
+  // The oldest place in `history_` that a node may go by, even after a crash.
+  std::map<NodeId, size_t> told_;
   uint8_t hashes_ = 0;
 };
 
