@@ -268,7 +268,7 @@ absl::Status Restore::MarkUnfinished() {
     RestoreMarker marker = result_;
     if (!GRAPHDB_MUTANT("rule-M1.before-any-serves")) marker.state = State::kInProgress;
     storage::PutRestoreMarker(&batch, marker);
-    storage::NoteFullRestore(&batch, marker);
+    if (ports_.changes == nullptr) storage::NoteFullRestore(&batch, marker);
     // Only if needed: a range deletion makes the engine compact what is ingested above it.
     for (const storage::Tag tag : kElementTags) {
       const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);

@@ -61,8 +61,9 @@ class Folder {
     sim::SimBulkLoad load(*kv_, *scheduler_, /*batch_entries=*/16);
     options.limits = {.piece_bytes = 4000, .compare_entries = 16};
     std::optional<Result> result;
-    auto restore = std::make_shared<Restore>(Restore::Ports{source, *kv_, load, *scheduler_},
-                                             options, [&](Result r) { result = std::move(r); });
+    auto restore =
+        std::make_shared<Restore>(Restore::Ports{source, *kv_, load, *scheduler_, changes}, options,
+                                  [&](Result r) { result = std::move(r); });
     restore->Start();
     for (uint64_t n = 0; n < events_max && !result.has_value(); ++n) EXPECT_TRUE(loop_.RunOne());
     outcome = restore->outcome();
@@ -103,6 +104,7 @@ class Folder {
   }
 
   std::optional<RestoreMarker> marker() const { return *storage::ReadRestoreMarker(*kv_); }
+  bool ClaimsNoGarbage() const { return *storage::IsFullRestore(*kv_, *marker()); }
   absl::Status NodeStart() const { return storage::CheckRestoreFinished(marker()); }
   Entries entries() const {
     Entries all;
@@ -123,6 +125,7 @@ class Folder {
 
   Restore::Outcome outcome = Restore::Outcome::kWritten;
   Random losses{1};
+  LaterChanges* changes = nullptr;
 
  private:
   static constexpr sim::ActorId kActor = sim::NodeActor(NodeId(0));
@@ -219,6 +222,28 @@ TEST(RestoreTest, ASnapshotLeavesTheGraphAndTheMarker) {
   EXPECT_TRUE(folder.Is(SmallSource().Snapshot(50)));
   EXPECT_TRUE(folder.HasGraphOf(SmallSource().Snapshot(2))) << "each at its own timestamp";
   EXPECT_EQ(storage::EncodeRestoreMarker(*result)[0], 1) << "older programs can read it";
+}
+
+TEST(RestoreTest, OnlyASnapshotAloneIsKnownToLeaveNoGarbage) {
+  struct BackupLog : LaterChanges {
+    absl::Status Advance(SnapshotHeader*) const override { return absl::OkStatus(); }
+    bool done() const override { return read; }
+    absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)>) override {
+      read = true;
+      return absl::OkStatus();
+    }
+    bool read = false;
+  } log;
+  Folder folder;
+  ASSERT_TRUE(folder.Run(SmallSource().Snapshot(10)).ok());
+  EXPECT_TRUE(folder.ClaimsNoGarbage());
+  ASSERT_TRUE(folder.Run(SmallSource().Delta(10, 50), kDelta).ok());
+  EXPECT_FALSE(folder.ClaimsNoGarbage());
+
+  Folder from_backup;
+  from_backup.changes = &log;
+  ASSERT_TRUE(from_backup.Run(SmallSource().Snapshot(10)).ok());
+  EXPECT_FALSE(from_backup.ClaimsNoGarbage());
 }
 
 TEST(RestoreTest, AnEmptyGraphAndAnEmptyDeltaAreRestored) {
@@ -471,6 +496,23 @@ TEST(RestoreMarkerTest, KindsOfIndexesHaveTheirGoldenBytes) {
   for (size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_FALSE(storage::DecodeRestoreMarker(bytes.substr(0, size)).ok());
   }
+}
+
+TEST(RestoreMarkerTest, AnalyzerVersionsHaveTheirGoldenBytes) {
+  RestoreMarker marker{State::kComplete, "a", "c", Timestamp(5), 6, 7, 8, "d", Timestamp(0)};
+  marker.indexes = {{"f", "A", {"p"}, false, graph::IndexKind::kFullText, true, {"B"}, "cjk"}};
+  marker.indexes[0].analyzer_version = 2;
+  const std::string bytes = storage::EncodeRestoreMarker(marker);
+  EXPECT_EQ(absl::BytesToHexString(bytes),
+            "060201610163050000000000000006000000000000000700000000000000"
+            "080000000000000001640000000000000000"
+            "01"
+            "0166014100010170"
+            "0000"
+            "0301000000000000000003636a6b010142"
+            "02000000");
+  EXPECT_EQ(*storage::DecodeRestoreMarker(bytes), marker);
+  EXPECT_FALSE(storage::DecodeRestoreMarker(bytes.substr(0, bytes.size() - 1)).ok());
 }
 
 TEST(RestoreDeltaTest, EachPlantedBugBreaksItsRule) {
