@@ -113,11 +113,22 @@ absl::Status CheckNoRestoreUnfinished(const Folders& in, const std::optional<Fol
                               staging, " to start without it"));
 }
 
+// A single node keeps its log inside its data folder.
+absl::Status CheckNotOfSingleNode(const Folders& in, const FolderMarker& data) {
+  const absl::StatusOr<std::optional<FolderMarker>> inner = ReadMarker(in.data + "/raft");
+  if (!inner.ok() || !inner->has_value() || (*inner)->pair != data.pair) return absl::OkStatus();
+  return Mistake(in.data_key, in.data,
+                 absl::StrCat("was used by ", data.node, " with its log in ", in.data,
+                              "/raft, as a single node does; to found a cluster from its graph, "
+                              "restore a snapshot into an empty folder"));
+}
+
 // Reads only: the refusal where a node can't run on the folders as they are.
 absl::StatusOr<Markers> Inspect(const Folders& in) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> data, ReadMarker(in.data));
   GRAPHDB_RETURN_IF_ERROR(CheckNoRestoreUnfinished(in, data));
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<FolderMarker> log, ReadMarker(in.log));
+  if (data && !log) GRAPHDB_RETURN_IF_ERROR(CheckNotOfSingleNode(in, *data));
   if (data) GRAPHDB_RETURN_IF_ERROR(CheckOwner(in.data_key, in.data, *data, "data", in.node));
   if (log) GRAPHDB_RETURN_IF_ERROR(CheckOwner(in.log_key, in.log, *log, "log", in.node));
   const bool no_log = IsEmptyOrMissing(in.log + "/log");
@@ -134,6 +145,13 @@ absl::StatusOr<Markers> Inspect(const Folders& in) {
     return Mistake(in.log_key, in.log,
                    absl::StrCat("is empty, but ", in.data, " holds the data of ", in.node,
                                 "; expected the log that belongs to it"));
+  }
+  if (log && !no_log && !data_owned && !no_engine) {
+    return Mistake(
+        in.data_key, in.data,
+        absl::StrCat("holds a restored graph, but ", in.log, " holds an earlier log of ", in.node,
+                     "; to found a new cluster from that graph, stop all nodes "
+                     "and move their earlier data and Raft folders aside"));
   }
   if (log && !no_log && !data_owned) {
     return Mistake(in.data_key, in.data,

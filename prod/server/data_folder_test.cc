@@ -84,6 +84,22 @@ TEST_F(DataFolderTest, ANewerFormatIsRefused) {
   EXPECT_THAT(Refusal(), HasSubstr("format 2 is newer than this program, which knows 1"));
 }
 
+TEST_F(DataFolderTest, ARestoredFolderBesideAnEarlierLogIsNamed) {
+  ASSERT_EQ(Refusal(), "");
+  Write("/raft/log/x", "1");
+  Write("/data/engine/x", "1");
+  ASSERT_TRUE(WriteMarker(root_ + "/data", {kFolderFormat, "data", "", ""}).ok());
+  EXPECT_THAT(Refusal(), HasSubstr("holds a restored graph, but"));
+}
+
+TEST_F(DataFolderTest, TheFolderOfASingleNodeIsNamed) {
+  config::Config single = ConfigOf("a");
+  single.raft.reset();
+  ASSERT_TRUE(DataFolder::Open(single).ok());
+  EXPECT_THAT(Refusal("a"), HasSubstr("restore a snapshot into an empty folder"));
+  EXPECT_THAT(Refusal("b"), HasSubstr("restore a snapshot into an empty folder"));
+}
+
 TEST_F(DataFolderTest, HalvesThatDontBelongTogetherAreRefused) {
   ASSERT_EQ(Refusal(), "");
   Write("/raft/log/x", "1");
