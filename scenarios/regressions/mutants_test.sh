@@ -1,13 +1,12 @@
 #!/usr/bin/env bash
-# Goal: each regression still meets its bug. Method: with the mutant that its
+# Goal: each scenario still meets its bug. Method: with the mutant that its
 # head names (`# mutant: ID`) one of the first 40 seeds has to fail, or one of
 # the first N if it also says `# mutant-seeds: N`, or one of a range `A..B`.
 set -u
 sim=$1
 shift
 status=0 named=0
-for file in "$@"; do
-  path=scenarios/regressions/$file
+for path in "$@"; do
   mutant=$(sed -n 's/^# mutant: //p' "$path")
   [ -n "$mutant" ] || continue
   named=$((named + 1))
@@ -16,7 +15,7 @@ for file in "$@"; do
   output=$("$sim" run --scenario "$path" --seeds "$seeds" --fail-fast \
     --mutate "$mutant" 2>&1)
   if [ $? -ne 1 ] || ! grep -q 'verdict: FAILED' <<<"$output"; then
-    echo "$file: $mutant wasn't found:"
+    echo "$path: $mutant wasn't found:"
     tail -n 8 <<<"$output"
     status=1
   else

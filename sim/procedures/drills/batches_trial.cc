@@ -69,15 +69,16 @@ class BatchesTrial {
   }
 
   // Creates the nodes, and returns a statement that visits each of them.
-  v1::ClientRequest VisitAll(int read_pause_ms, int batch_pause_ms) {
+  v1::ClientRequest VisitAll(int read_pause_ms, int batch_pause_ms, bool batch_reads = false) {
     for (int group = 0; group < kBatchedGroups; ++group) {
       console_.Insist(
           CypherCommand(absl::StrCat("UNWIND range(1, ", kBatchedPerGroup,
                                      ") AS i CREATE (:Batched:Batched", group, " {visits: 0})")));
     }
     const std::string read = DrivingRead(read_pause_ms);
-    const std::string visit =
-        absl::StrCat("CALL apoc.util.sleep(", batch_pause_ms, ") SET n.visits = n.visits + 1");
+    const std::string visit = absl::StrCat("CALL apoc.util.sleep(", batch_pause_ms, ") ",
+                                           batch_reads ? "OPTIONAL MATCH (n)-[:NONE]->() " : "",
+                                           "SET n.visits = n.visits + 1");
     if (console_.rng().Chance(1, 3)) {
       return CypherCommand(absl::StrCat("CALL () { ", read, " } CALL (n) { ", visit,
                                         " } IN 2 CONCURRENT TRANSACTIONS OF 1 ROW"));
@@ -127,7 +128,9 @@ class BatchesTrial {
   void OutlastAnOutage() {
     console_.Note("run batches through an outage");
     GRAPHDB_COVER("drill.batches_outlast_outage");
-    const Console::Pending call = Begin(VisitAll(200, 50));
+    // The outage meets either the read of a batch, or else a commit or the driving read.
+    const bool batch_reads = console_.rng().Chance(1, 2);
+    const Console::Pending call = Begin(VisitAll(200, batch_reads ? 400 : 50, batch_reads));
     // Until it has its snapshot, the statement may fail, and its client would repeat it.
     console_.Eventually([&]() -> MaybeViolation {
       if (Number("MATCH (n:Batched {visits: 1}) RETURN count(n)") > 0 || call->has_value()) {
