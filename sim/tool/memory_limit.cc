@@ -19,7 +19,7 @@ void SetLimit(rlim_t bytes) {
   GRAPHDB_CHECK(setrlimit(RLIMIT_DATA, &limit) == 0);
 }
 
-void OnLimit() {
+[[maybe_unused]] void OnLimit() {
   std::set_new_handler(nullptr);
   SetLimit(RLIM_INFINITY);  // for the last words
   g_end();

@@ -81,6 +81,7 @@ def _symbol_lint(name):
         args = ["$(rootpaths :%s_archive)" % name],
         data = [":%s_archive" % name],
         size = "small",
+        tags = ["no_sanitizers"],  # they add symbols of their own
     )
 
 def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):

@@ -42,14 +42,14 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertEqual(self.check(0, "10,000 of 10,000"), ["campaign parity", "campaign rocks"])
 
     def test_a_new_commit_outdates_the_passes_but_keeps_the_seeds(self):
-        calls = self.check(1, "plans +passed", "plans", "asan")
+        calls = self.check(1, "plans +passed", "plans", "rocks")
         (self.tree / "new").touch()
         self.check(2, "uncommitted changes")
         self.commit()
-        self.assertEqual(self.check(1, "asan +outdated", "--table"), [])
-        self.check(1, "asan +passed", "--unaffected", "asan")
-        self.assertEqual(self.check(1, "plans +passed", "plans", "asan"), calls[:-1])
-        self.assertNotEqual(self.check(1, "asan +not run", "--restart", "plans"), calls[:-1])
+        self.assertEqual(self.check(1, "rocks +outdated", "--table"), [])
+        self.check(1, "rocks +passed", "--unaffected", "rocks")
+        self.assertEqual(self.check(1, "plans +passed", "plans", "rocks"), calls[:-1])
+        self.assertNotEqual(self.check(1, "rocks +not run", "--restart", "plans"), calls[:-1])
 
     def test_a_count_continues_and_stops_after_its_time(self):
         stop = '[ "$(wc -l <../calls)" != 4 ] || { sleep 1; kill $PPID; sleep 50; }'
