@@ -60,7 +60,8 @@ class Writer(threading.Thread):
         def reached() -> None:
             if self.acknowledged < goal:
                 raise Failure(f"{self.label}: {self.acknowledged} of {goal} writes acknowledged")
-        retry(60 + writes, reached)
+        # While its first address is down, the CLI of da933b8 waits 2 s before each write.
+        retry(60 + 3 * writes, reached)
 
     def verify(self, cluster: Cluster, node: Node) -> None:
         rows = cluster.rows(f"MATCH (a:{self.label}) OPTIONAL MATCH (a)-[:PAIR]->(b) "

@@ -125,7 +125,11 @@ class BackupTest(ClusterTest):
         eventually("the first snapshot is pruned", lambda: first < cluster.json(
             "backup", "list")["ranges"][0]["first"]["timestamp"])
         cluster.cli("backup", "stop")
-        [kept] = cluster.json("backup", "verify")["ranges"]
+        kept, *later = cluster.json("backup", "verify")["ranges"]
+        # The stop may come between a full snapshot and the flush of the log that leads to it.
+        for snapshot in later:
+            self.assertEqual(snapshot["first"], snapshot["last"])
+            self.assertGreater(snapshot["first"]["timestamp"], kept["last"]["timestamp"])
         begin, end = (datetime.datetime.fromisoformat(kept[key]["time"])
                       for key in ("first", "last"))
         self.assertGreater((end - begin).total_seconds(), 2)

@@ -72,10 +72,14 @@ class MonitoringTest(ClusterTest):
         new.nodes[2].kill()
         new.cli("node", "replace", "node3")
         self.writer(old)
-        eventually("every group has a leader again",
-                   lambda: len(re.findall(r"class=['\"]?leader\b", get(node, "/")[1])) == 6 + 1)
-        page = self.browse(node, "status")
-        self.assertEqual(len(re.findall(r'class="leader"', page)), 6 + 1)  # with the meta group
+        page = ""
+
+        def shows_all_leaders():
+            nonlocal page
+            page = self.browse(node, "status")
+            return page.count('class="leader"') == 6 + 1  # with the meta group
+
+        eventually("every group has a leader again", shows_all_leaders)
         for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
                      "not the primary"):
             self.assertIn(part, page)

@@ -76,8 +76,11 @@ class SecurityTest(ClusterTest):
         cluster.cli("context", "set", "prod", "--address", first.client, "--user", "app",
                     "--password-file", cluster.folder / "password")
         self.refused(cluster.attempt("--cluster", "prod", "user", "list"), 1, "user app has")
+        # A lockout can end between two guesses, and the next one is then twice as long.
         for guess in range(9):
             last = cluster.attempt("stats", GRAPHDB_USER="app", GRAPHDB_PASSWORD=f"guess{guess}")
+            if "too many" in last.stderr:
+                break
         self.refused(last, 1, "too many failed logins")
         self.refused(cluster.attempt("user", "remove", "ada"), 1, "last admin")
         cluster.cli("user", "remove", "app")
