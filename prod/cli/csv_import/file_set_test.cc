@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "prod/cli/csv_import/ledger.h"
 #include "prod/cli/format_value.h"
 #include "prod/testing/fresh_folder.h"
 
@@ -206,6 +207,13 @@ TEST_F(FileSetTest, InfersTypesOnlyUnderPlainHeadersAndWithoutLosingDigits) {
   EXPECT_THAT(summary_.notes[1], HasSubstr("(because of '1,5'; see --decimal-comma)"));
   options_.cells.null_text = "NA";
   EXPECT_EQ(Read("n\n1\nNA\n"), "1:{n: 1} 2:{}");
+}
+
+// Release 775458e gives this id to the first node of these files.
+TEST_F(FileSetTest, FindsTheLedgerOfAnImportThatAReleaseBegan) {
+  ReadSources({{Kind::kNodes, {}, {Write("n.csv", "id:ID,age:int,:LABEL\na,1,P\nb,2,P\n")}},
+               {Kind::kRelationships, {}, {Write("r.csv", ":START_ID,:END_ID,:TYPE\na,b,R\n")}}});
+  EXPECT_EQ(Ledger(summary_.fingerprint, 2, "", {}).first_id(), 71247947330609U);
 }
 
 TEST_F(FileSetTest, SpellingsOfOneTableHaveOneFingerprint) {
