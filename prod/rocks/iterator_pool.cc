@@ -24,6 +24,16 @@ bool IsWithinPrefix(absl::string_view lower, absl::string_view upper) {
 
 // RocksDB reads the upper bound through a pointer, and allows it to change before a seek.
 struct IteratorPool::Cursor {
+  explicit Cursor(OpenCursors& all) : open(all) {
+    const std::lock_guard<std::mutex> lock(open.mutex_);
+    open.cursors_.insert(this);
+  }
+  ~Cursor() {
+    const std::lock_guard<std::mutex> lock(open.mutex_);
+    open.cursors_.erase(this);
+  }
+
+  OpenCursors& open;
   bool by_prefix = false;
   uint64_t state = 0;
   std::string lower;
@@ -31,6 +41,10 @@ struct IteratorPool::Cursor {
   rocksdb::Slice bound;
   std::optional<WatchedIterator> iterator;
 };
+
+IteratorPool::OpenCursors::~OpenCursors() {
+  for (Cursor* const cursor : cursors_) cursor->iterator.reset();
+}
 
 class IteratorPool::Iterator final : public env::KvIterator {
  public:
@@ -83,8 +97,8 @@ class IteratorPool::Iterator final : public env::KvIterator {
   uint64_t passed_deletions_ = 0;
 };
 
-IteratorPool::IteratorPool(rocksdb::DB& db, const rocksdb::Snapshot* snapshot)
-    : db_(db), snapshot_(snapshot) {}
+IteratorPool::IteratorPool(rocksdb::DB& db, OpenCursors& open, const rocksdb::Snapshot* snapshot)
+    : db_(db), open_(open), snapshot_(snapshot) {}
 
 IteratorPool::~IteratorPool() = default;
 
@@ -96,7 +110,7 @@ std::unique_ptr<env::KvIterator> IteratorPool::Iterate(absl::string_view lower,
 std::unique_ptr<IteratorPool::Cursor> IteratorPool::Take(bool by_prefix) {
   const std::lock_guard<std::mutex> lock(mutex_);
   if (spare_[by_prefix] != nullptr) return std::move(spare_[by_prefix]);
-  auto cursor = std::make_unique<Cursor>();
+  auto cursor = std::make_unique<Cursor>(open_);
   cursor->by_prefix = by_prefix;
   cursor->state = state_;
   rocksdb::ReadOptions options;

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <set>
 
 #include "absl/strings/string_view.h"
 #include "core/env/kv_engine.h"
@@ -27,9 +28,24 @@ inline constexpr size_t kElementPrefixBytes = 13;
 bool IsWithinPrefix(absl::string_view lower, absl::string_view upper);
 
 class IteratorPool {
+  struct Cursor;
+
  public:
+  // The RocksDB iterators of all pools of one database. A node that stops abandons its suspended
+  // tasks with their readers, and RocksDB aborts if it is closed before its iterators.
+  class OpenCursors {
+   public:
+    ~OpenCursors();  // closes them
+
+   private:
+    friend struct Cursor;
+
+    std::mutex mutex_;
+    std::set<Cursor*> cursors_;  // guarded by mutex_
+  };
+
   // If `snapshot` is null, each iterator shows the state at the time of Iterate.
-  IteratorPool(rocksdb::DB& db, const rocksdb::Snapshot* snapshot);
+  IteratorPool(rocksdb::DB& db, OpenCursors& open, const rocksdb::Snapshot* snapshot);
   ~IteratorPool();
 
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower, absl::string_view upper);
@@ -38,13 +54,13 @@ class IteratorPool {
   void Outdate();
 
  private:
-  struct Cursor;
   class Iterator;
 
   std::unique_ptr<Cursor> Take(bool by_prefix);
   void GiveBack(std::unique_ptr<Cursor> cursor);
 
   rocksdb::DB& db_;
+  OpenCursors& open_;
   const rocksdb::Snapshot* const snapshot_;
   std::mutex mutex_;
   uint64_t state_ = 0;                            // guarded by mutex_

@@ -119,8 +119,8 @@ class FailedReader final : public env::KvReader, public env::KvIterator {
 
 class RocksSnapshot : public env::KvReader {
  public:
-  explicit RocksSnapshot(rocksdb::DB& db)
-      : db_(db), snapshot_(&db), iterators_(db, snapshot_.snapshot()) {}
+  RocksSnapshot(rocksdb::DB& db, IteratorPool::OpenCursors& cursors)
+      : db_(db), snapshot_(&db), iterators_(db, cursors, snapshot_.snapshot()) {}
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
     return GetFrom(db_, snapshot_.snapshot(), key);
@@ -382,6 +382,7 @@ struct RocksKv::Impl {
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::unique_ptr<rocksdb::DB> db;
+  IteratorPool::OpenCursors cursors;
   std::optional<IteratorPool> iterators;
   std::optional<IdleCompaction> idle;
   std::optional<WriteQueue> queue;
@@ -436,7 +437,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   impl->throttled.verifier.emplace(*db);
   RemoveLoads(env, options.folder);
   if (options.reclaims_ranges) impl->reclaims.emplace();
-  impl->iterators.emplace(*db, nullptr);
+  impl->iterators.emplace(*db, impl->cursors, nullptr);
   if (options.queues_large_writes) {
     impl->queue.emplace([db](const env::KvBatch& batch) { return WriteTo(*db, batch); },
                         std::bind_front(&Impl::OnWritten, impl.get()));
@@ -532,7 +533,7 @@ absl::Status RocksKv::VerifyFiles() const { return FileVerifier(*impl_->db).Run(
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
   const absl::Status written = impl_->AwaitAll();
   if (!written.ok()) return std::make_unique<FailedReader>(written);
-  return std::make_unique<RocksSnapshot>(*impl_->db);
+  return std::make_unique<RocksSnapshot>(*impl_->db, impl_->cursors);
 }
 
 void RocksKv::RequestFlush(Done done) {

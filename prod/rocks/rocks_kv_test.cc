@@ -130,6 +130,23 @@ TEST_F(RocksKvTest, AFlushReportsTheTokensAndSurvivesReopening) {
   EXPECT_EQ(Scan(*kv_, "", "z"), "a=1 b=1 ");
 }
 
+TEST_F(RocksKvTest, ClosesWithTheReadersOfAbandonedTasks) {
+  ASSERT_TRUE(Open().ok());
+  ASSERT_TRUE(Put(1, 1, "a", "1").ok());
+  ASSERT_TRUE(Flush().ok());
+  // Static, so that LeakSanitizer finds them reachable.
+  static const env::KvReader* volatile snapshot = nullptr;
+  static const env::KvIterator* volatile iterator = nullptr;
+  snapshot = kv_->Snapshot().release();
+  EXPECT_EQ(Scan(*snapshot, "", "z"), "a=1 ");
+  iterator = kv_->Iterate("", "z").release();
+  EXPECT_TRUE(iterator->Valid());
+  kv_.reset();
+  queue_.clear();
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Scan(*kv_, "", "z"), "a=1 ");
+}
+
 // The golden bytes of docs/formats/engine.md.
 TEST_F(RocksKvTest, TheMarkerHasItsGoldenBytes) {
   EXPECT_EQ(absl::BytesToHexString(EncodeEngineMarker(1)), "474442454e47494e0100000057d3751b");
