@@ -55,11 +55,23 @@ std::string DescribeReplicas(const World& world, ShardId group) {
 
 }  // namespace
 
+// One event can take over a group and apply the forked log, so the takeover is noticed first.
 MaybeViolation Observer::Look() {
+  const bool expects_takeover = torn_through_.has_value();
+  if (auto v = expects_takeover ? std::nullopt : CompareApplied()) return v;
+  if (auto v = LookAtLastEvent()) return v;
+  return expects_takeover ? CompareApplied() : std::nullopt;
+}
+
+MaybeViolation Observer::CompareApplied() {
   for (const AppliedBatch& batch : world_.TakeApplied()) {
     if (IsDisowned(batch.node) || world_.Corrupted(batch.node)) continue;
     if (auto v = safety_.OnApplied(batch.group, batch.node, batch.index, batch.digest)) return v;
   }
+  return std::nullopt;
+}
+
+MaybeViolation Observer::LookAtLastEvent() {
   for (const InstallBegun& begun : world_.TakeInstallsBegun()) {
     RecordInstall(world_, begun);
     if (auto v = durability_.OnInstall(begun.node, begun.group, begun.index)) return v;

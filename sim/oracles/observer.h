@@ -153,6 +153,8 @@ class Observer {
   void ForgetIssuer();
   bool IsDisowned(NodeId node);
   void NoticeTakeover(NodeId node, const ReplicaView& view);
+  MaybeViolation CompareApplied();
+  MaybeViolation LookAtLastEvent();
   MaybeViolation LookAtProposals(NodeId node, const ReplicaView& view);
   MaybeViolation LookAtReplica(NodeId node, const ReplicaView& view, Seen* seen);
   bool HasAllCommitted(NodeId node, const ReplicaView& view) const;
