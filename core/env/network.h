@@ -45,6 +45,8 @@ class Network {
   virtual void Send(NodeId to, std::string message) = 0;
   // For heartbeats and votes: a small message that does not queue behind those of Send.
   virtual void SendUrgent(NodeId to, std::string message) { Send(to, std::move(message)); }
+  // Whether the peer accepts this node's messages at present. Its answers may still not arrive.
+  virtual bool IsConnected(NodeId to) const { return false; }
   virtual void SetReceiver(Receiver receiver) = 0;
   virtual void SetStrangerReceiver(Receiver receiver) {}
   // `next` is empty except while the key is being replaced.

@@ -254,6 +254,10 @@ class Group {
   LogIndex last_index() const { return log_.last_index(); }
   // The config in effect (not a newer one in the log).
   const Config& config() const { return config_; }
+  // Whether a newer one is known to be committed.
+  bool config_is_outdated() const {
+    return !handed_configs_.empty() || (!log_configs_.empty() && *log_configs_.begin() <= commit());
+  }
   const EntryLog& log() const { return log_; }
   ReplicaId vote() const { return hard_.vote; }
   const ReadQueue& reads() const { return reads_; }

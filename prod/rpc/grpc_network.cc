@@ -186,6 +186,12 @@ void GrpcNetwork::SendUrgent(NodeId to, std::string message) {
   links->urgent->Send(std::move(message));
 }
 
+bool GrpcNetwork::IsConnected(NodeId to) const {
+  if (to.value() >= impl_->by_number.size()) return false;
+  const Impl::Links* const links = impl_->by_number[to.value()];
+  return links == nullptr || links->main->connected();
+}
+
 void GrpcNetwork::Stop() {
   if (impl_->stopped) return;
   impl_->stopped = true;

@@ -74,6 +74,7 @@ class GrpcNetwork : public env::Network {
 
   void Send(NodeId to, std::string message) override;
   void SendUrgent(NodeId to, std::string message) override;
+  bool IsConnected(NodeId to) const override;
   void SetReceiver(Receiver receiver) override;
   void SetStrangerReceiver(Receiver receiver) override;
   void SetClusterKeys(const std::string& key, const std::string& next) override;

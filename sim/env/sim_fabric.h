@@ -107,6 +107,10 @@ class SimFabric final : public EventLoop::MessageSink {
   void SetRecorder(Recorder* recorder) { recorder_ = recorder; }
 
   bool IsCut(NodeId from, NodeId to) const { return links_[PlaceOf(from, to)].cut; }
+  bool IsConnected(NodeId from, NodeId to) const {
+    return to.value() < node_count_ && receivers_[to.value()] != nullptr && !IsCut(from, to) &&
+           !loop_.Paused(NodeActor(to));
+  }
   bool IsClogged(NodeId from, NodeId to) const {
     return links_[PlaceOf(from, to)].clogged_until > loop_.now();
   }
@@ -193,6 +197,9 @@ class SimNetwork final : public env::Network {
   // What a halted incarnation still tries to send doesn't leave.
   void Send(NodeId to, std::string message) override {
     if (loop_.Alive(life_)) fabric_.Send(NodeOf(life_.actor), to, std::move(message));
+  }
+  bool IsConnected(NodeId to) const override {
+    return fabric_.IsConnected(NodeOf(life_.actor), to);
   }
   void SetReceiver(Receiver receiver) override {
     fabric_.SetReceiver(NodeOf(life_.actor), std::move(receiver));

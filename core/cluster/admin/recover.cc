@@ -200,8 +200,13 @@ v1::ReplicaLogs OwnReplicaLogs(const control::Context& context) {
   logs.set_incomplete(!context.host.groups_started());
   context.host.VisitHosts([&logs](const GroupHost& host) {
     if (host.installs_snapshot()) logs.set_incomplete(true);
-    if (!host.running() || host.applied().index == LogIndex(0)) return;
+    if (!host.running()) return;
     const raft::Group& raft = *host.raft();
+    // After a restart, a replica has the voters of the engine's last flush until it has replayed.
+    if (raft.config_is_outdated() && !GRAPHDB_MUTANT("cluster.recover-awaits-replay")) {
+      logs.set_incomplete(true);
+    }
+    if (host.applied().index == LogIndex(0)) return;
     v1::ReplicaLog* const log = logs.add_logs();
     log->set_group(host.group().value());
     log->set_term(raft.term().value());

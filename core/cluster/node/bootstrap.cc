@@ -120,12 +120,24 @@ void Bootstrap::SendHellos() {
   }
 }
 
+// A peer answers over a connection of its own, which takes seconds if this node's address has
+// changed. The wait delays nothing, because a cluster does not serve without a majority.
+bool Bootstrap::AwaitsAnAnswer() const {
+  if (2 * (answered_.size() + 1) > options_.peers.size()) return false;
+  for (uint32_t i = 0; i < options_.peers.size(); ++i) {
+    const NodeId peer(i);
+    if (peer == options_.self || answered_.contains(peer)) continue;
+    if (env_.network.IsConnected(peer)) return !GRAPHDB_MUTANT("rule-I1.awaits-answers");
+  }
+  return false;
+}
+
 void Bootstrap::AskPeers() {
   if (identity_.state != Identity::State::kAlone || saving_) return;
   // An empty cluster stops when it meets a restored node, which then founds the real one.
   if (Introduction().restored() && survey_.FindMember() == nullptr) cluster_exists_ = false;
   const bool all_answered = answered_.size() + 1 == options_.peers.size();
-  const bool asked_long_enough = kAskEvery * rounds_ >= kAskPeersFor;
+  const bool asked_long_enough = kAskEvery * rounds_ >= kAskPeersFor && !AwaitsAnAnswer();
   if (!cluster_exists_ && (all_answered || asked_long_enough)) {
     DecideToFound();
     return;

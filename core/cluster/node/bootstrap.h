@@ -7,7 +7,8 @@
 //
 // Invariants:
 //   1. A node founds only while it belongs to no cluster, and only after it has
-//      asked every configured peer and waited for kAskPeersFor.
+//      asked every configured peer and waited for kAskPeersFor. Until a majority has answered, it
+//      also waits for the peers to which it is connected.
 //   2. The identity is durable before anything is done in its name.
 //   3. It belongs to nothing new before Start, however early it is admitted.
 //   4. A disagreement (peers, num_shards, two founders, two clusters) ends in a
@@ -82,6 +83,7 @@ class Bootstrap {
  private:
   v1::Identity Introduction();
   void SendHellos();
+  bool AwaitsAnAnswer() const;
   void AskPeers();
   void Survey();
   void LogWait();

@@ -3,6 +3,18 @@
 #include "core/base/cover.h"
 
 namespace graphdb::sim {
+namespace {
+
+// As if the founder had a new address, which its peers take some time to resolve.
+void DelayAnswers(Deployment& deployment, NodeId founder) {
+  World& world = deployment.outside();
+  for (uint32_t peer = 0; peer < world.options().nodes; ++peer) {
+    if (NodeId(peer) == founder) continue;
+    world.fabric().Clog(NodeId(peer), founder, world.now() + Duration::Seconds(2));
+  }
+}
+
+}  // namespace
 
 bool WipeFounder(Deployment& deployment, bool cut_off) {
   // Longer than a founder asks its peers, and than a restart and the greetings take.
@@ -17,6 +29,7 @@ bool WipeFounder(Deployment& deployment, bool cut_off) {
     deployment.observer(Side::kCluster).Disown(founder);
   }
   world.Wipe(founder);
+  if (!cut_off && deployment.seed() % 2 == 1) DelayAnswers(deployment, founder);
   bool founded = false;
   deployment.WaitFor(kLimit, [&] {
     world.VisitReplicas(founder, [&](const ReplicaView&) { founded = true; });
