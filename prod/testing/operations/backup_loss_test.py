@@ -170,6 +170,8 @@ class BackupLossTest(ClusterTest):
         eventually("the backup waits", lambda: status(new)["state"] == "waiting")
         self.assertIn("not the primary", status(new)["waiting"])
         self.assertIn("follower of a live migration", self.restores(0, new_url).stderr)
+        new.cli("backup", "stop")
+        self.assertEqual(new.json("backup", "start", "--to", new_url, *FAST)["state"], "waiting")
 
         def warns(*words):
             result = new.attempt("migrate", *words)
