@@ -3,10 +3,10 @@
 
     run_libraries.py GRAPHDB GRAPHDB-CLI FOLDER-WITH-THE-PACKAGES
 
-It also runs the tests of neode's repository that are in $GRAPHDB_SHARED/libraries/neode/test.
+Each time, it also runs the tests that the npm package of @nhogs/nestjs-neo4j contains.
 """
 
-import os
+import json
 import shutil
 import subprocess
 import sys
@@ -19,26 +19,41 @@ sys.path.insert(0, str(HERE.parents[2]))
 
 from prod.testing.launcher.nodes import Cluster, Programs, free_address  # noqa: E402
 
+# Of its 78 tests, one expects the agent string of a Neo4j server.
+NESTJS_TESTS = 77
+NESTJS_NAMES = "^(?!.*should verifyConnectivity)"
 
-def run_tests_of_neode(packages: Path, url: str) -> int:
-    shared = Path(os.environ.get("GRAPHDB_SHARED", HERE.parents[3] / "shared"))
-    tests = shared / "libraries/neode/test"
-    if not tests.is_dir():
-        print(f"skipped: the tests of neode are not in {tests}")
-        return 0
+
+def run_tests_of_nestjs(packages: Path, address: str) -> int:
+    """Runs a copy of the library's tests, in which only the server's address is changed."""
+    library = packages / "node_modules/@nhogs/nestjs-neo4j"
+    host, port = address.split(":")
     with tempfile.TemporaryDirectory(dir=packages) as folder:
         root = Path(folder)
-        shutil.copytree(tests, root / "test")
-        (root / "src").symlink_to(packages / "node_modules/neode/build")
-        (root / "package.json").write_text('{"type": "commonjs"}')
-        # One hook writes in the default session, whose read mode Neo4j 5 enforces too.
-        (root / "test/instance.js").write_text(
-            "const Neode = require('../src');"
-            "Neode.prototype.session = Neode.prototype.writeSession;"
-            f"module.exports = () => new Neode('{url}', 'neo4j', 'unused');")
-        command = [str(packages / "node_modules/.bin/mocha"), "--require", "sucrase/register",
-                   "--reporter", "dot", "--timeout", "10000", "--exit", "test/**/*.spec.js"]
-        return subprocess.run(command, cwd=root, timeout=600).returncode
+        shutil.copytree(library / "spec", root / "spec")
+        shutil.copytree(library / "dist", root / "lib")
+        for file in (root / "spec").rglob("*"):
+            if file.is_file():
+                file.write_text(file.read_text().replace("localhost", host).replace("7687", port))
+        compiler = {"experimentalDecorators": True, "emitDecoratorMetadata": True,
+                    "esModuleInterop": False, "target": "es2021"}
+        (root / "package.json").write_text(json.dumps({"jest": {
+            "testRegex": r"\.spec\.ts$",
+            "transform": {r"\.ts$": ["ts-jest", {"diagnostics": False, "tsconfig": compiler}]},
+            "moduleNameMapper": {"^neo4j-driver$": "neo4j-driver-5"}}}))
+        command = [str(packages / "node_modules/.bin/jest"), "--ci", "--runInBand", "--forceExit",
+                   "--no-cache", "--testTimeout=30000", f"--testNamePattern={NESTJS_NAMES}",
+                   "--json", "--outputFile=results.json"]
+        status = subprocess.run(command, cwd=root, timeout=600).returncode
+        passed = json.loads((root / "results.json").read_text())["numPassedTests"]
+    print(f"@nhogs/nestjs-neo4j: {passed} of {NESTJS_TESTS} tests passed", flush=True)
+    return status or int(passed != NESTJS_TESTS)
+
+
+def run_all(packages: Path, address: str) -> int:
+    command = ["node", str(HERE / "libraries.mjs"), str(packages), f"neo4j://{address}"]
+    status = subprocess.run(command, timeout=600).returncode
+    return run_tests_of_nestjs(packages, address) or status
 
 
 def main() -> int:
@@ -48,13 +63,11 @@ def main() -> int:
         bolts = {node.name: free_address() for node in cluster.nodes}
         cluster.more = lambda node: {"bolt": {"listen_addr": bolts[node.name]}}
         cluster.start()
-        url = f"neo4j://{bolts[cluster.nodes[0].name]}"
-        command = ["node", str(HERE / "libraries.mjs"), str(packages), url]
-        status = subprocess.run(command, timeout=600).returncode
-        status = run_tests_of_neode(packages, url) or status
+        address = bolts[cluster.nodes[0].name]
+        status = run_all(packages, address)
         cluster.nodes[2].kill()
         cluster.cli("exec", "CREATE (:Marker)")
-        return subprocess.run(command, timeout=600).returncode or status
+        return run_all(packages, address) or status
 
 
 if __name__ == "__main__":
