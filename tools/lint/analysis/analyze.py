@@ -10,6 +10,7 @@ tool's settings. Exit status: 0 clean, 1 findings, 2 usage or a missing tool.
 
 import argparse
 import concurrent.futures
+import contextlib
 import hashlib
 import os
 import pwd
@@ -31,12 +32,23 @@ _EXEMPT = "tools/lint/analysis/exempt.txt"
 
 
 def default_cache(root: Path) -> Path:
+    if caches := os.environ.get("XDG_CACHE_HOME"):
+        return Path(caches, "graphdb-lint")
     # Bazel points HOME at a temporary folder, so the user's home comes from the password file.
     try:
         home = Path(pwd.getpwuid(os.getuid()).pw_dir)
     except KeyError:
         return root / "out" / "lint-cache"
     return home / ".cache" / "graphdb-lint" if os.access(home, os.W_OK) else root / "out/lint-cache"
+
+
+def become_idle() -> None:
+    """Lets this process and its children use only the processor time that nothing else needs."""
+    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))
+    # Linux may divide the time between sessions first, and Bazel gives each action its own.
+    with contextlib.suppress(OSError):
+        os.setsid()
+        Path("/proc/self/autogroup").write_text("19")
 
 
 def exempt_files(root: Path) -> set[str]:
@@ -102,7 +114,9 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--root", type=Path, default=_HERE.parents[2])
-    parser.add_argument("--cache", type=Path, help="default: ~/.cache/graphdb-lint")
+    parser.add_argument("--cache", type=Path, help="default: graphdb-lint in the user's caches")
+    parser.add_argument("--idle", action="store_true",
+                        help="run at the lowest priority, in a session of its own")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--tool", action="append", choices=[kind.name for kind in ANALYZERS])
     parser.add_argument("--update-exempt", nargs="?", const=_RELEASE, metavar="COMMIT")
@@ -113,6 +127,8 @@ def main() -> int:
         update_exempt(root, options.update_exempt)
         return 0
 
+    if options.idle:
+        become_idle()
     new = set(Tree(root).paths) - exempt_files(root)
     named = []
     for file in options.files:

@@ -70,6 +70,12 @@ class AnalyzeTest(unittest.TestCase):
         for _ in range(2):
             self.expect(1, "bugprone-integer-division")
 
+    def test_an_idle_run_fills_the_cache_below_xdg_cache_home(self):
+        self.write("a.cc", "int a() { return 1; }\n")
+        subprocess.run([_HERE / "analyze.py", "--root", self.root, "--idle"], check=True,
+                       env={**os.environ, "XDG_CACHE_HOME": str(self.root / "out")})
+        self.expect(0, "0 runs, 1 cached", "--cache", self.root / "out/graphdb-lint")
+
     def test_an_exempt_header_is_not_reported_through_a_new_source(self):
         self.write("a.cc", '#include "old.h"\n')
         self.write("old.h", _DIVISION)
