@@ -52,6 +52,13 @@ class AnalyzeTest(unittest.TestCase):
         self.expect(1, "clang-tidy on d.cc")
         self.expect(1, "1 runs, 3 cached, 1 failed")
 
+    def test_a_python_finding_is_reported_for_its_own_file_of_a_folder(self):
+        for path in "a/first.py", "a/same.py", "b/first.py":
+            self.write(path, "def f() -> int:\n    return 10\n")
+        self.write("b/same.py", "def f() -> int:\n    return ''\n")
+        self.expect(1, "mypy on b/same.py", "--jobs", "1")
+        self.expect(1, "mypy: 4 files, 1 runs, 3 cached, 1 failed")
+
     def test_sources_that_define_the_same_name_are_still_checked(self):
         self.write("a.cc", "  double f(int a, int b) { return a + b; }\n")
         self.write("b.cc", "  double f(int a, int b) { return 1.0 + a / b; }\n")

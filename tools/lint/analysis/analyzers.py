@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import tempfile
+import threading
 from pathlib import Path
 
 import join_sources
@@ -194,20 +195,42 @@ class ShellCheck(Analyzer):
         return ["--norc", "--external-sources", "--source-path=SCRIPTDIR", "--format=gcc", path]
 
 
-class Flake8(Analyzer):
-    name = program = "flake8"
+class PythonAnalyzer(Analyzer):
+    """Starting the program takes most of its time, so the files of a folder share one run."""
 
     def takes(self, path: str) -> bool:
         return path.endswith(".py") or bool(_PYTHON.match(self.text(path)))
 
+    def options(self) -> list[str]:
+        raise NotImplementedError
+
+    def arguments(self, path: str) -> list[str]:
+        return [*self.options(), path]
+
+    def groups(self, paths: list[str]) -> list[list[str]]:
+        folders: dict[Path, list[str]] = {}
+        for path in paths:
+            folders.setdefault(Path(path).parent, []).append(path)
+        return list(folders.values())
+
+    def check(self, group: list[str]) -> dict[str, str]:
+        """After any complaint, each file is checked alone."""
+        if len(group) > 1 and self._run([*self.options(), *group]).returncode == 0:
+            return dict.fromkeys(group, "")
+        return super().check(group)
+
+
+class Flake8(PythonAnalyzer):
+    name = program = "flake8"
+
     def inputs(self, path: str) -> list[str]:
         return [".flake8"]
 
-    def arguments(self, path: str) -> list[str]:
-        return ["--config=.flake8", path]
+    def options(self) -> list[str]:
+        return ["--config=.flake8", "--jobs=1"]
 
 
-class Mypy(Flake8):
+class Mypy(PythonAnalyzer):
     name = program = "mypy"
 
     def takes(self, path: str) -> bool:
@@ -217,12 +240,15 @@ class Mypy(Flake8):
         return sorted(str(file.relative_to(self.root))
                       for file in (self.root / path).parent.glob("*.py"))
 
-    def arguments(self, path: str) -> list[str]:
-        # mypy's own cache goes by module name, which only a folder makes unique.
-        folder = hashlib.sha256(str(Path(path).parent).encode()).hexdigest()[:16]
+    def prepare(self) -> None:
+        self._modules = tempfile.TemporaryDirectory(prefix="mypy-", dir=self.cache)
+
+    def options(self) -> list[str]:
+        # mypy's own cache saves reading the standard library again. It goes by module name, which
+        # only a folder makes unique, so concurrent runs must not share it.
         return ["--config-file=", "--disallow-untyped-defs", "--follow-imports=silent",
-                "--ignore-missing-imports", "--no-error-summary",
-                f"--cache-dir={self.cache}/mypy-{folder}", path]
+                "--ignore-missing-imports", "--no-error-summary", "--scripts-are-modules",
+                f"--cache-dir={self._modules.name}/{threading.get_ident()}"]
 
 
 ANALYZERS: list[type[Analyzer]] = [ClangTidy, ShellCheck, Flake8, Mypy]
