@@ -102,6 +102,12 @@ class DamageTest : public ::testing::Test {
     std::ranges::sort(paths);
     return paths;
   }
+  // RocksDB deletes the previous manifest in the background, so it may still be there.
+  Path Manifest() const {
+    std::string name;
+    std::ifstream(folder_ + "/CURRENT") >> name;
+    return Path(folder_) / name;
+  }
 
   static std::string Key(int i) { return absl::StrFormat("key%05d", i); }
   static void Flip(const Path& path, uint64_t offset) {
@@ -263,7 +269,7 @@ TEST_F(DamageTest, AVerificationOfARangeReadsTheFilesThatOverlapIt) {
 }
 
 TEST_F(DamageTest, AVerificationFindsDamageInTheManifestAndInItsName) {
-  for (const Path& file : {Files("MANIFEST-").at(0), Files("CURRENT").at(0)}) {
+  for (const Path& file : {Manifest(), Files("CURRENT").at(0)}) {
     Flip(file, std::filesystem::file_size(file) - 2);
     EXPECT_TRUE(Names(Verify(), file));
     Flip(file, std::filesystem::file_size(file) - 2);
@@ -317,7 +323,7 @@ TEST_F(DamageTest, AThrottledVerificationDelaysNeitherAnotherOneNorClosing) {
 TEST_F(DamageTest, AManifestThatHasLostItsEndIsRefused) {
   ASSERT_TRUE(FlushWideFile().ok());
   kv_.reset();
-  const Path manifest = Files("MANIFEST-").at(0);
+  const Path manifest = Manifest();
   const uint64_t bytes = std::filesystem::file_size(manifest);
   for (uint64_t offset = 0; offset < bytes; ++offset) {
     Flip(manifest, offset);
@@ -339,7 +345,7 @@ TEST_F(DamageTest, AManifestOfSeveralBlocksAndATornEndAreAccepted) {
   ASSERT_TRUE(WriteAndFlush(batch).ok());
   EXPECT_TRUE(Verify().ok());
   kv_.reset();
-  std::ofstream(Files("MANIFEST-").at(0), std::ios::app) << "torn";
+  std::ofstream(Manifest(), std::ios::app) << "torn";
   ASSERT_TRUE(Open().ok());
   ASSERT_TRUE(Open().ok());
   kv_.reset();
