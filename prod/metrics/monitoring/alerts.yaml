@@ -1,5 +1,5 @@
 # Prometheus alert rules for GraphDB. Scrape each cluster in its own job, whose name begins with
-# "graphdb". docs/operating/troubleshooting.md says what to do about an alert.
+# "graphdb". See docs/operating/monitoring.md.
 groups:
   - name: graphdb
     rules:
