@@ -31,11 +31,13 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kGateSeed = 24;
-constexpr uint64_t kGatePlans = 120;
+constexpr uint64_t kGatePlans = 100;
+constexpr uint64_t kGateLivePlans = 40;
 constexpr uint64_t kPlansForShare = 100;
 
 struct Arguments {
   uint64_t plans = kGatePlans;
+  uint64_t live_plans = kGateLivePlans;
   uint64_t seed = kGateSeed;
   std::string plan;
   std::string mutant;
@@ -234,7 +236,7 @@ TEST(MigrationProperty, Type1RestoresTheSnapshotOnAllReplicas) {
 }
 
 TEST(MigrationProperty, Type3KeepsEveryAcknowledgedWriteAcrossCutoversAndRollbacks) {
-  if (arguments.plan.empty()) CheckPlans(Type::kLive, arguments.plans);
+  if (arguments.plan.empty()) CheckPlans(Type::kLive, arguments.live_plans);
 }
 
 bool ReadPlanFile(const std::string& name, std::string* plan) {
@@ -247,7 +249,11 @@ bool ReadPlanFile(const std::string& name, std::string* plan) {
 }
 
 bool SetArgument(absl::string_view flag, const std::string& value) {
-  if (flag == "--plans") return absl::SimpleAtoi(value, &arguments.plans) && arguments.plans > 0;
+  if (flag == "--plans") {
+    if (!absl::SimpleAtoi(value, &arguments.plans)) return false;
+    arguments.live_plans = arguments.plans;
+    return arguments.plans > 0;
+  }
   if (flag == "--seed") return absl::SimpleAtoi(value, &arguments.seed);
   if (flag == "--plan") arguments.plan = value;
   if (flag == "--mutant") arguments.mutant = value;

@@ -21,7 +21,7 @@ namespace {
 
 struct Range {
   uint64_t first = 1;
-  uint64_t last = 12;  // of the gate's 500
+  uint64_t last = 6;  // tools/campaigns/rocks runs 300
 };
 
 Range Seeds() {

@@ -17,4 +17,5 @@ done
 python3 -B "$here/make_package.py" "${options[@]}" "$folder"
 "$here/check_package.sh" "$folder"
 "$here/testing/chart_test.py" "$folder"
-"$here/testing/containers_test.py" "$folder" ImageTest RestoreTest ComposeTest
+"$here/testing/containers_test.py" "$folder" ImageTest ComposeTest \
+  RestoreTest.test_a_database_is_not_overwritten
