@@ -152,6 +152,9 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
   }
   storage::CollectOptions options;
   options.is_obsolete = [this](absl::string_view key) { return IsObsolete(key); };
+  // A blank may be the only write that reveals a late copy of its prepare. Any other write of an
+  // obsolete key is refused anyway.
+  options.keeps_recent_blanks = HasGarbageQueue() && !GRAPHDB_MUTANT("rule-T1.late-copy-of-blanks");
   options.floor = Timestamp(state_.read_floor());
   if (GRAPHDB_MUTANT("rule-L5.collect-above-floor")) options.floor = kMaxTimestamp;
   options.entries_max = collect.entries_max();

@@ -72,6 +72,63 @@ TEST_F(UniqueKeysTest, AKeyIsCreatedOnceAndIsNoWriteOfAClient) {
   EXPECT_FALSE(ReadControlReply(kShard, m_.engine())->written());
 }
 
+// Commits a part with a blank at timestamp 11, removes the set of that key, and collects.
+void CommitAndRemoveSet(Machine* machine, const v1::TxnPart& part, uint32_t cluster_version) {
+  v1::ShardCommand command;
+  command.mutable_cluster_version()->set_version(cluster_version);
+  machine->Run(command);
+  v1::Schema* const schema = command.mutable_control()->mutable_schema();
+  schema->set_revision(1);
+  schema->add_key_sets()->set_generation(kFirstSet);
+  machine->Run(command);
+  v1::TxnPart node;
+  node.add_writes()->set_key(storage::NodeKey(ElementId(1)));
+  node.mutable_writes(0)->set_value(graph::EncodeNode({ElementId(1), {}, {}}));
+  EXPECT_EQ(machine->Commit(1, 2, node), v1::VERDICT_DONE);
+  EXPECT_EQ(machine->Prepare(10, part), v1::VERDICT_DONE);
+  machine->Resolve(10, v1::TXN_COMMITTED, 11);
+  schema->set_revision(2);
+  schema->clear_key_sets();
+  machine->Run(command);
+  machine->Collect(100);
+}
+
+v1::TxnPart Blank() {
+  v1::TxnPart part;
+  part.add_writes()->set_key(KeyOfNumber(1));
+  return part;
+}
+
+TEST(LateBlankTest, ALateCopyIsRefusedAfterTheSetIsRemoved) {
+  v1::TxnPart with_edge = Blank();
+  v1::TxnWrite* const edge = with_edge.add_writes();
+  edge->set_key(storage::OutKey({RelationshipId(7), "T", ElementId(1), ElementId(1), {}}));
+  edge->set_create(true);
+  for (const v1::TxnPart& part : {Blank(), with_edge}) {
+    EXPECT_TRUE(HoldsAndIsGuarded("rule-T1.late-copy-of-blanks", [&part] {
+      Machine machine;
+      CommitAndRemoveSet(&machine, part, kNewestClusterVersion);
+      return machine.Prepare(10, part) == v1::VERDICT_CONFLICT;
+    }));
+  }
+}
+
+TEST(LateBlankTest, TheBlankGoesWhenTheFloorReachesIt) {
+  Machine machine;
+  CommitAndRemoveSet(&machine, Blank(), kNewestClusterVersion);
+  machine.RaiseFloors(1000, 0, 1000);
+  machine.Collect(100);
+  EXPECT_FALSE(machine.HasVersion(KeyOfNumber(1), 11));
+  EXPECT_EQ(machine.Prepare(10, Blank()), v1::VERDICT_TOO_OLD);
+}
+
+// The replicas of a shard must agree while some of them run release 775458e.
+TEST(LateBlankTest, AnOlderClusterVersionCollectsItAtOnce) {
+  Machine machine;
+  CommitAndRemoveSet(&machine, Blank(), kOperationsClusterVersion);
+  EXPECT_FALSE(machine.HasVersion(KeyOfNumber(1), 11));
+}
+
 TEST(BuiltKeysTest, ABatchConflictsOnlyWithALaterWriteOfItsOwnKeys) {
   const auto verdict_after_claim_of = [](int64_t claimed) {
     Machine machine;

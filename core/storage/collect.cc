@@ -53,10 +53,12 @@ class Sweep {
     ++visited_;
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, IsTombstone(key, value));
     step_.after.assign(key.data(), key.size());
-    if (options_.is_obsolete != nullptr && options_.is_obsolete(logical)) {
-      Collect(step_.after);
-    } else {
+    if (options_.is_obsolete == nullptr || !options_.is_obsolete(logical)) {
       Judge(ts, tombstone);
+    } else if (options_.keeps_recent_blanks && ts > options_.floor && value == VersionValue("")) {
+      NoteLeft(ts);
+    } else {
+      Collect(step_.after);
     }
     newer_ = ts;
     return true;

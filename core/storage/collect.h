@@ -41,6 +41,8 @@ struct CollectOptions {
   size_t entries_max = 0;  // versions that a step looks at; > 0
   // If set, selects logical keys that nobody reads any more. All their versions go.
   std::function<bool(absl::string_view)> is_obsolete = nullptr;
+  // An empty version of such a key stays until the floor reaches it.
+  bool keeps_recent_blanks = false;
 };
 
 struct CollectStep {

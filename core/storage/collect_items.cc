@@ -28,8 +28,8 @@ struct ItemStep {
 absl::Status CollectKey(const env::KvReader& reader, const GarbageItem& item, size_t count,
                         ItemStep* step, env::KvBatch* batch) {
   const bool obsolete = step->is_obsolete != nullptr && step->is_obsolete(item.key);
-  const std::unique_ptr<env::KvIterator> it = reader.Iterate(
-      VersionedKey(item.key, obsolete ? kMaxTimestamp : item.ts), EndOfVersions(item.key));
+  const std::unique_ptr<env::KvIterator> it =
+      reader.Iterate(VersionedKey(item.key, item.ts), EndOfVersions(item.key));
   if (!it->Valid()) return it->status();
   std::string top(it->key());
   GRAPHDB_ASSIGN_OR_RETURN(const bool deleted, IsTombstone(it->key(), it->value()));

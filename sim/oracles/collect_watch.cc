@@ -63,6 +63,16 @@ bool IsOfVoidKeySet(const shard::ShardStateView& state, const std::string& key) 
          !shard::VouchesFor(*state.indexes, logical->generation);
 }
 
+// It has to stay even in a void set, because it makes the shard refuse a late copy of its prepare.
+bool IsRecentBlank(const shard::ShardStateView& state, const std::string& key,
+                   const std::optional<std::string>& value) {
+  absl::string_view logical;
+  Timestamp ts;
+  return state.cluster_version >= shard::kGarbageQueueClusterVersion &&
+         value == storage::VersionValue("") && storage::SplitVersionedKey(key, &logical, &ts) &&
+         ts > state.read_floor;
+}
+
 // Whether the batch leaves a version older than that of `key`.
 bool LeavesOlder(const env::KvReader& before, const env::KvBatch& batch, const std::string& key,
                  const std::string& logical) {
@@ -146,7 +156,8 @@ void CollectWatch::OnWrite(NodeId node, ShardId group, const env::KvReader& befo
     const bool there = value.ok() && value->has_value();
     // The replicas are held against each other elsewhere: the first one is judged.
     if (!versions_.emplace(op.key, there ? **value : "").second || violation_) continue;
-    if (IsOfVoidKeySet(*state, op.key)) continue;
+    if (IsOfVoidKeySet(*state, op.key) && !(there && IsRecentBlank(*state, op.key, *value)))
+      continue;
     const std::string loss = Loss(before, batch, op.key, state->read_floor);
     if (loss.empty()) continue;
     violation_ = Violation{
