@@ -11,6 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/inspection.h"
 #include "core/cluster/backup/state.h"
+#include "core/cluster/backup/steps.h"
 #include "core/cluster/backup/target_check.h"
 #include "core/cluster/control/past.h"
 
@@ -164,11 +165,13 @@ Task<absl::StatusOr<v1::MetaStateView>> Start(const Context& context, v1::MetaSt
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await DropHold(context, meta, std::string()));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, start));
-  if (meta.backup().fulls().empty()) co_return meta;
-  // What this check cannot finish is left to the periodic one.
-  CheckOptions check;
-  check.until = context.env.clock.Monotonic() + kCheckWithin;
-  (void)co_await CheckTarget(context, std::move(check));
+  // What these two checks cannot finish is left to the periodic ones.
+  if (!meta.backup().has_hold()) (void)co_await WaitIfFollower(context, meta, store);
+  if (!meta.backup().fulls().empty()) {
+    CheckOptions check;
+    check.until = context.env.clock.Monotonic() + kCheckWithin;
+    (void)co_await CheckTarget(context, std::move(check));
+  }
   co_return co_await context.MetaState();
 }
 

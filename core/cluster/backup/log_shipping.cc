@@ -166,6 +166,13 @@ Task<absl::Status> WaitForCutover(const Context& context, v1::MetaStateView meta
 
 }  // namespace
 
+Task<absl::StatusOr<bool>> WaitIfFollower(const Context& context, v1::MetaStateView meta,
+                                          StoreRef store) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool follows, co_await HasFollowed(context, kMaxTimestamp));
+  if (follows) GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForCutover(context, std::move(meta), store));
+  co_return follows;
+}
+
 Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::BackupState& state = meta.backup();
@@ -173,8 +180,8 @@ Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
   const absl::StatusOr<StoreRef> store = co_await OpenTarget(context, state);
   if (!state.has_hold()) {
     GRAPHDB_CO_RETURN_IF_ERROR(store.status());
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool follows, co_await HasFollowed(context, kMaxTimestamp));
-    if (follows) co_return co_await WaitForCutover(context, meta, *store);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool waits, co_await WaitIfFollower(context, meta, *store));
+    if (waits) co_return absl::OkStatus();
     co_return co_await BeginChain(context, meta);
   }
   // Also while the target is down, so that a lost hold is noticed and a new one does not expire.

@@ -12,7 +12,6 @@
 #include "core/cluster/backup/piece.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/standing_hold.h"
-#include "proto/live.pb.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -36,16 +35,8 @@ Task<bool> PauseOnNode(const control::Context& context, int failures) {
   co_return true;
 }
 
-bool IsShadow(const v1::MetaStateView& meta) {
-  v1::LiveState live;
-  return live.ParseFromString(meta.live().state()) && !live.cluster_is_primary() &&
-         (live.phase() == v1::MIGRATION_BACKFILLING || live.phase() == v1::MIGRATION_STREAMING);
-}
-
-void AddActivity(const v1::MetaStateView& meta, v1::BackupStatus* status) {
-  const v1::BackupState& state = meta.backup();
-  // A backup that has just been started has not yet recorded that it waits.
-  const bool waits = !state.has_hold() && (state.waiting() || IsShadow(meta));
+void AddActivity(const v1::BackupState& state, v1::BackupStatus* status) {
+  const bool waits = state.waiting() && !state.has_hold();
   if (waits) {
     status->set_waiting(
         "this database is not the primary of its live migration; the backup begins by itself when "
@@ -88,7 +79,7 @@ v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms) {
   const int64_t since_ms =
       status.has_newest() ? status.newest().unix_ms() : state.started_unix_ms();
   status.set_age_ms(static_cast<uint64_t>(std::max<int64_t>(now_unix_ms - since_ms, 0)));
-  if (state.running()) AddActivity(meta, &status);
+  if (state.running()) AddActivity(state, &status);
   status.set_losses(state.losses());
   status.set_last_loss(state.last_loss());
   status.set_last_loss_unix_ms(state.last_loss_unix_ms());

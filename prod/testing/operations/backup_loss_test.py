@@ -183,6 +183,8 @@ class BackupLossTest(ClusterTest):
         after = wait_current(new)
         self.assertEqual((after["state"], after["gaps"]), ("running", 0))
         self.assertNotIn("warning", self.restores(10, new_url).stderr)
+        old.cli("backup", "stop")
+        self.assertEqual(old.json("backup", "start", "--to", old_url, *FAST)["state"], "waiting")
         self.assertNotIn("has a gap", "".join(node.log() for node in new.nodes + old.nodes))
 
         old.cli("backup", "stop")
