@@ -50,7 +50,7 @@ void Stepper::Activate(PresentRun* run) {
     });
   }
   if (!world_.options().buggify.empty()) {
-    SetBuggify([this](const char* site) { return buggify_.Fires(site); });
+    SetBuggify([this](const char* site) { return buggify_fires_ && buggify_.Fires(site); });
   }
 }
 
