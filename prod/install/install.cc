@@ -191,8 +191,9 @@ absl::Status Installer::Finish() {
   out_ << (changed_ ? "GraphDB is installed.\n" : "GraphDB is already installed.\n");
   if (!IsPresent(root_ / "etc/graphdb/config.yaml") &&
       !IsPresent(root_ / "etc/graphdb/milestone2.yaml")) {
-    out_ << "Next, create a config file from one of the examples in /etc/graphdb and run "
-            "'graphdb --check-config'.\n";
+    out_ << "Next, create a config file from one of the examples in "
+         << absl::Utf8SafeCHexEscape((root_ / "etc/graphdb").string())
+         << " and run 'graphdb --check-config'.\n";
   }
   return absl::OkStatus();
 }
