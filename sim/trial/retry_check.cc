@@ -15,9 +15,8 @@ namespace {
 
 constexpr char kKeyRemedy[] =
     "Choose a key for the operation outside the code that is repeated, and write only if the key\n"
-    "    is new: MERGE (o:Operation {id: $key}) ON CREATE SET ... If this is a fixture, load it "
-    "with\n"
-    "    session.run, or after CALL graphdb.sim.pauseFaults().";
+    "    is new: MERGE (o:Operation {id: $key}) ON CREATE SET ... If this is a fixture, load it\n"
+    "    between CALL graphdb.sim.pauseFaults() and CALL graphdb.sim.resumeFaults().";
 constexpr char kOneTransactionRemedy[] =
     "This write is repeated when another transaction fails. Move it into that transaction, or "
     "give\n"
