@@ -159,11 +159,11 @@ class Container:
         running = self._process.poll() is None
         return Path(f"/proc/{own}/task/{own}/children").read_text().strip() if running else ""
 
-    def execute(self, *command: str) -> subprocess.CompletedProcess[str]:
+    def execute(self, *command: str,
+                stderr: int = subprocess.STDOUT) -> subprocess.CompletedProcess[str]:
         enter = ["nsenter", "--net", "--mount", "--uts", "--pid", "--target", self.pid()]
         return subprocess.run([*enter, *self._confine(list(command))], stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              timeout=150)
+                              stdout=subprocess.PIPE, stderr=stderr, text=True, timeout=150)
 
     def log(self) -> str:
         return self._log.read_text()

@@ -83,8 +83,8 @@ class Case(unittest.TestCase):
 
     def cli(self, node, *arguments):
         result = node.execute("env", "GRAPHDB_USER=admin", f"GRAPHDB_PASSWORD={self.password}",
-                              "graphdb-cli", "--timeout", "100", *arguments)
-        self.assertEqual(result.returncode, 0, result.stdout + node.log())
+                              "graphdb-cli", "--timeout", "100", *arguments, stderr=subprocess.PIPE)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr + node.log())
         return result.stdout
 
     def number(self, node, statement):
