@@ -54,7 +54,7 @@ RealVerdict PlayReal(const Arguments& arguments, const sim::RunOptions& options,
 
 // `expected`: the oracle, or nothing. A race isn't lost every time: where a planted
 // bug doesn't show at once, the simulator is asked for more seeds and the
-// processes to try again.
+// processes to try again for twice as long.
 void Play(const Arguments& arguments, sim::RunOptions options, const std::string& expected,
           Counts* counts) {
   constexpr int kSeeds = 40;
@@ -68,6 +68,7 @@ void Play(const Arguments& arguments, sim::RunOptions options, const std::string
   for (int i = 0; i < (expected.empty() ? 1 : kAttempts); ++i) {
     verdict = PlayReal(arguments, options, i);
     if (verdict.oracle == expected) break;
+    options.duration = options.duration * 2;
   }
   const bool right = simulated == expected && verdict.oracle == expected;
   ++counts->played;
