@@ -15,6 +15,7 @@ namespace {
 
 // Events of all nodes per second of virtual time. The busiest of 300 swarm seeds had 21,595.
 constexpr uint64_t kStormEvents = 200'000;
+constexpr absl::string_view kAbortingSite = "txn.janitor_decides_early";
 
 }  // namespace
 
@@ -50,7 +51,9 @@ void Stepper::Activate(PresentRun* run) {
     });
   }
   if (!world_.options().buggify.empty()) {
-    SetBuggify([this](const char* site) { return buggify_fires_ && buggify_.Fires(site); });
+    SetBuggify([this](const char* site) {
+      return (buggify_aborts_ || site != kAbortingSite) && buggify_.Fires(site);
+    });
   }
 }
 

@@ -38,8 +38,8 @@ class Stepper {
   void Activate(PresentRun* run);
   // For toy programs, which may leave their clients waiting.
   void AllowUnansweredRequests() { checks_answers_ = false; }
-  // Whether the enabled buggify sites fire, as they do at first.
-  void LetBuggifyFire(bool fire) { buggify_fires_ = fire; }
+  // Whether buggify may abort a transaction that is making progress, as it may at first.
+  void LetBuggifyAbort(bool abort) { buggify_aborts_ = abort; }
   // Adds an oracle that is polled for the rest of the run.
   void AddOracle(std::function<MaybeViolation()> oracle) {
     added_oracles_.push_back(std::move(oracle));
@@ -72,7 +72,7 @@ class Stepper {
   RunTrace& trace_;
   World world_;
   Buggify buggify_;
-  bool buggify_fires_ = true;
+  bool buggify_aborts_ = true;
   RunThresholds thresholds_{world_.options().knobs};
   DerivedState derived_{world_};
   Observer observer_;

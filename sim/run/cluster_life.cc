@@ -28,12 +28,12 @@ bool ClusterLife::SetUp() {
     // buggify aborts each attempt. Both end early, because the retry record of a set-up request
     // could otherwise expire (txn.dedupe_retention).
     if (world_.now() <= options_.form_limit / 4) return;
-    deployment_.stepper(Side::kCluster).LetBuggifyFire(false);
+    deployment_.stepper(Side::kCluster).LetBuggifyAbort(false);
     world_.LetDevicesFail(false);
     world_.StartWhoIsDown();
   });
   if (!formed || deployment_.ended()) return false;
-  deployment_.stepper(Side::kCluster).LetBuggifyFire(true);
+  deployment_.stepper(Side::kCluster).LetBuggifyAbort(true);
   if (options_.users) {
     world_.LetDevicesFail(false);
     world_.StartWhoIsDown();
