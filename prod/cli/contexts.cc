@@ -23,6 +23,7 @@
 #include "core/base/status_macros.h"
 #include "prod/cli/target.h"
 #include "prod/config/nearest.h"
+#include "prod/config/yaml_documents.h"
 
 namespace graphdb::cli {
 namespace {
@@ -157,7 +158,7 @@ absl::StatusOr<Contexts> LoadContexts(const std::string& path) {
     absl::StrReplaceAll({{"\r\n", "\n"}, {"\r", "\n"}, {":\u00a0", ": "}}, &text);
   }
   try {
-    for (const YAML::Node& document : YAML::LoadAll(text)) {
+    for (const YAML::Node& document : config::ParseYamlDocuments(text)) {
       GRAPHDB_RETURN_IF_ERROR(ParseContexts(path, document, &contexts));
     }
   } catch (const YAML::Exception& error) {

@@ -203,6 +203,13 @@ TEST(ConfigTest, MalformedTextNamesLineAndColumn) {
   EXPECT_THAT(Refusal(std::string(100'000, '[')), HasSubstr("not valid YAML"));
 }
 
+TEST(ConfigTest, ACommaOutsideOfAnyCollectionIsRefused) {
+  EXPECT_THAT(Refusal(","), HasSubstr("c.yaml:1:1: not valid YAML: unexpected text"));
+  EXPECT_THAT(Refusal("{node_id: x},\n"), HasSubstr("c.yaml:1:13: not valid YAML"));
+  EXPECT_THAT(Refusal("- a\n,"), HasSubstr("c.yaml:2:1: not valid YAML"));
+  EXPECT_THAT(Refusal("node_id: x\n---\n,"), HasSubstr("c.yaml:3:1: not valid YAML"));
+}
+
 TEST(ConfigTest, WhatIsNotThereStandsWhereItsKeyDoes) {
   EXPECT_THAT(Refusal("node_id:\nstorage:\n  data_dir: /d\n"),
               HasSubstr("c.yaml:1:1: node_id: got nothing, expected a non-empty string"));

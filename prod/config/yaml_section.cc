@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "prod/config/known_keys.h"
 #include "prod/config/units.h"
+#include "prod/config/yaml_documents.h"
 
 namespace graphdb::config {
 namespace {
@@ -278,7 +279,7 @@ absl::StatusOr<YAML::Node> LoadYaml(absl::string_view text, const std::string& f
   // YAML allows a carriage return alone as a line break, but yaml-cpp does not recognise it.
   const std::string lines = absl::StrReplaceAll(text, {{"\r\n", "\n"}, {"\r", "\n"}});
   try {
-    std::vector<YAML::Node> documents = YAML::LoadAll(lines);
+    std::vector<YAML::Node> documents = ParseYamlDocuments(lines);
     if (documents.empty() || !documents[0].IsDefined() || documents[0].IsNull()) {
       return absl::InvalidArgumentError(
           absl::StrCat(file, ": the file is empty; it needs at least ",

@@ -82,5 +82,11 @@ TEST_F(ContextTest, AnInvalidFileIsReportedAndNotOverwritten) {
   EXPECT_EQ(std::filesystem::file_size(file_), text.size());
 }
 
+TEST_F(ContextTest, ACommaAfterTheDocumentIsReported) {
+  std::ofstream(file_) << "{contexts: {old: {address: 'a:1'}}}\n,\n";
+  EXPECT_EQ(cli_.Run({"context", "list"}), kUsage);
+  EXPECT_THAT(cli_.err, HasSubstr("contexts.yaml:2: invalid YAML: unexpected text"));
+}
+
 }  // namespace
 }  // namespace graphdb::cli
