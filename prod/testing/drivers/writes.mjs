@@ -137,9 +137,14 @@ await run({
   async waitsAreShown() {
     await one('CREATE (:Counter {n: 0})');
     const increment = 'MATCH (c:Counter) SET c.n = c.n + 1';
+    const total = (rows) => `MATCH (c:Counter) UNWIND range(1, ${rows}) AS a UNWIND range(1, 5000) AS b
+                             WITH c, sum(a + b) AS total SET c.total = total`;
+    // A slow build, such as one with sanitizers, gets the rows for attempts of about ten seconds.
+    const began = performance.now();
+    await one(total(100));
+    const rows = Math.min(4000, Math.ceil(100 * 10000 / (performance.now() - began)));
     let running = true;
-    const slow = valueOf(on(0), `MATCH (c:Counter) UNWIND range(1, 4000) AS a UNWIND range(1, 5000) AS b
-                                 WITH c, sum(a + b) AS total SET c.total = total`)
+    const slow = valueOf(on(0), total(rows))
       .finally(() => { running = false; });
     const timeouts = [];
     const counter = (async () => {
