@@ -7,6 +7,8 @@ const nodes = urls.map((url) => connect(url));
 const on = (i) => nodes[i % nodes.length];
 const one = (text, parameters) => valueOf(on(0), text, parameters);
 const times = (count, make) => Array.from({ length: count }, (_, i) => make(i));
+// Sanitizers make a server about ten times slower, so a large commit would cause elections.
+const sized = (count) => (process.env.GRAPHDB_SANITIZED ? count / 20 : count);
 const together = (count, client) => Promise.all(times(count, client));
 
 async function constrain(label) {
@@ -85,12 +87,13 @@ await run({
 
   async largeBesideSmall() {
     await one('CREATE INDEX FOR (n:Item) ON (n.id)');
-    await one(`UNWIND range(0, 9999) AS id CALL (id) { CREATE (:Item {id: id, hits: 0}) }
+    const items = sized(10000);
+    await one(`UNWIND range(0, ${items - 1}) AS id CALL (id) { CREATE (:Item {id: id, hits: 0}) }
                IN 4 CONCURRENT TRANSACTIONS OF 700 ROWS`);
     let [running, hits] = [true, 0n];
     const small = together(4, async (client) => {
       for (; running; ++hits) {
-        const id = BigInt(Math.floor(Math.random() * 10000));
+        const id = BigInt(Math.floor(Math.random() * items));
         await valueOf(on(client), 'MATCH (n:Item {id: $id}) SET n.hits = n.hits + 1', { id });
       }
     });
@@ -98,7 +101,8 @@ await run({
     await valueOf(on(1), 'MATCH (n:Item) SET n.flag = true');
     running = false;
     await small;
-    assert.deepEqual(await one('MATCH (n:Item) RETURN [count(n.flag), sum(n.hits)]'), [10000n, hits]);
+    assert.deepEqual(await one('MATCH (n:Item) RETURN [count(n.flag), sum(n.hits)]'),
+      [BigInt(items), hits]);
   },
 
   // A few retries are allowed, because a client on a busy machine can pause and lose its turn.
@@ -137,14 +141,10 @@ await run({
   async waitsAreShown() {
     await one('CREATE (:Counter {n: 0})');
     const increment = 'MATCH (c:Counter) SET c.n = c.n + 1';
-    const total = (rows) => `MATCH (c:Counter) UNWIND range(1, ${rows}) AS a UNWIND range(1, 5000) AS b
-                             WITH c, sum(a + b) AS total SET c.total = total`;
-    // A slow build, such as one with sanitizers, gets the rows for attempts of about ten seconds.
-    const began = performance.now();
-    await one(total(100));
-    const rows = Math.min(4000, Math.ceil(100 * 10000 / (performance.now() - began)));
     let running = true;
-    const slow = valueOf(on(0), total(rows))
+    const slow = valueOf(on(0), `MATCH (c:Counter) UNWIND range(1, ${sized(4000)}) AS a
+                                 UNWIND range(1, 5000) AS b
+                                 WITH c, sum(a + b) AS total SET c.total = total`)
       .finally(() => { running = false; });
     const timeouts = [];
     const counter = (async () => {
