@@ -20,7 +20,7 @@ _PYTHON = re.compile(r"#!.*\bpython")
 _PYTHON_TEST = re.compile(r"test_.*|.*_test(?:\.py)?|.*selftest\.py")
 _DIAGNOSTIC = re.compile(r"^(?=(?:\S+:\d+:\d+: )?(?:warning|error): )", re.MULTILINE)
 _CLASH = re.compile(r"error: .*(?:redefinition|ambiguous|conflict|differ|redeclar)")
-_GROUP_BYTES_MAX = 600_000
+_GROUP_BYTES_MAX = 2_000_000
 
 
 class Analyzer:
@@ -133,12 +133,9 @@ class ClangTidy(Analyzer):
             shutil.rmtree(folder, ignore_errors=True)
 
     def groups(self, paths: list[str]) -> list[list[str]]:
-        # Nearly all the time goes into the included headers, so related sources share one run.
-        areas: dict[tuple[str, ...], list[join_sources.Source]] = {}
-        for path in paths:
-            area = Path(path).parent.parts[:1]
-            areas.setdefault(area, []).append(join_sources.Source(self.root, path))
-        groups = [[source.path for source in unit] for sources in areas.values()
+        # Most of the time goes into the included headers, so many sources share one run.
+        sources = [join_sources.Source(self.root, path) for path in paths]
+        groups = [[source.path for source in unit]
                   for unit in join_sources.form_units(sources, _GROUP_BYTES_MAX)]
         return sorted(groups, key=len, reverse=True)  # The short runs fill the gaps at the end.
 
