@@ -65,11 +65,14 @@ _RARELY_RUN = [
     "prod/testing",
     "sim/explain",
     "sim/mutants",
-    "sim/procedures/drills",
+    "sim/procedures",
+    "sim/rehearse",
+    "sim/scenario",
     "sim/shrink",
     "sim/tool/user_files",
     "sim/tool:command_line",
     "sim/tool:tool",
+    "sim/trial",
     "tools",
 ]
 _LITTLE_OPTIMIZATION = [
