@@ -104,6 +104,16 @@ def graphdb_cc_binary(name, srcs = [], copts = [], deps = [], testonly = False, 
     kwargs.update(_compiled(name, srcs, _COPTS + copts, deps, testonly = testonly))
     cc_binary(name = name, testonly = testonly, **kwargs)
 
+# The tests of these packages may start threads, which the simulator's allocator does not support.
+_THREADED_PACKAGES = ["sim/rocks_lane", "sim/tool", "sim/tripwire"]
+
+def _test_allocator():
+    """Tests of the deterministic layers spend up to a quarter of their time in glibc's malloc."""
+    package = native.package_name()
+    if package.startswith(("core/", "sim/")) and package not in _THREADED_PACKAGES:
+        return "//sim/tool:small_blocks"
+    return None
+
 def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main = True, optimize = False, **kwargs):
     """A GoogleTest binary; gtest_main is linked unless main = False.
 
@@ -111,7 +121,7 @@ def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main
     """
     extra = ["//tools/third_party:gtest_main"] if main else ["//tools/third_party:gtest"]
     kwargs.update(_compiled(name, srcs, _COPTS + copts, deps + extra, testonly = True, optimize = optimize))
-    cc_test(name = name, size = size, **kwargs)
+    cc_test(name = name, size = size, malloc = _test_allocator(), **kwargs)
 
 def graphdb_property_test(name, deps = [], size = "medium", **kwargs):
     """A GoogleTest binary that uses rapidcheck."""
