@@ -23,6 +23,13 @@ for command in "$root"/tools/dev.d/*; do
   expect 0 "tools/dev $(basename "$command")" "$root/tools/dev" "$(basename "$command")" --help
 done
 
+# A bar can call Bazel, with the cache of this system.
+mkdir "$tmp/failing"
+printf '#!/bin/sh\necho "bazel $*"\nexit 1\n' >"$tmp/failing/bazel"
+chmod +x "$tmp/failing/bazel"
+expect 1 "graphdb-bazel/debian" env PATH="$tmp/failing:$PATH" HOME="$tmp" bash -c \
+  'cd "$1"; . tools/setup; . tools/dev.d/bars; setup_machine() { :; }; main log' - "$root"
+
 # Replay lines name a commit; a changed tree is none.
 mkdir -p "$tmp/tree/tools" "$tmp/tree/sim/mutants"
 touch "$tmp/tree/sim/mutants/results.md"
