@@ -331,7 +331,7 @@ txn::AsyncOr<txn::CommitOutcome> MemoryTransaction::Commit() {
     }
   }
   graph_.state = state_;
-  co_return txn::CommitOutcome{Timestamp(++graph_.commits)};
+  co_return txn::CommitOutcome{graphdb::Timestamp(++graph_.commits)};
 }
 
 }  // namespace graphdb::cypher

@@ -107,7 +107,7 @@ class MemoryTransaction : public txn::GraphTransaction {
   txn::AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override;
   bool has_writes() const override { return counts.writes > 0; }
   txn::AsyncOr<txn::CommitOutcome> Commit() override;
-  Timestamp start_ts() const override { return Timestamp(graph_.commits + 1); }
+  graphdb::Timestamp start_ts() const override { return graphdb::Timestamp(graph_.commits + 1); }
 
   CallCounts counts;
 
