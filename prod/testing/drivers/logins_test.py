@@ -45,6 +45,8 @@ class LoginsTest(ClusterTest):
             self.skipTest("skipped: the drivers are installed by tools/test")
         # With these settings, the resident size follows the allocations closely.
         os.environ["MALLOC_CONF"] = "thp:never,dirty_decay_ms:0"
+        if "ASAN_OPTIONS" in os.environ:
+            os.environ["ASAN_OPTIONS"] += ":quarantine_size_mb=1:detect_stack_use_after_return=0"
 
     def with_users(self, cluster, *names):
         cluster.start()
