@@ -28,7 +28,7 @@ std::vector<char*> Pointers(std::vector<std::string>* texts) {
 }  // namespace
 
 ChildProcess::ChildProcess(ProcessOptions options) {
-  for (const char* name : {"PATH", "HOME"}) {
+  for (const char* name : {"PATH", "HOME", "ASAN_OPTIONS", "LSAN_OPTIONS", "UBSAN_OPTIONS"}) {
     const char* const value = std::getenv(name);
     if (value != nullptr) options.env.push_back(absl::StrCat(name, "=", value));
   }

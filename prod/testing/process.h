@@ -22,7 +22,7 @@ struct ProcessOptions {
   std::vector<std::string> argv;
   std::string out;  // file of standard output; empty: the same as err
   std::string err;
-  std::vector<std::string> env = {};  // "NAME=value", beside PATH and HOME
+  std::vector<std::string> env = {};  // "NAME=value", beside PATH, HOME and sanitizer options
 };
 
 class ChildProcess {

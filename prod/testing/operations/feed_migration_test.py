@@ -18,7 +18,7 @@ class FeedMigrationTest(ClusterTest):
             cluster.json("cluster", "status")["cluster_version"] >= 10 for cluster in clusters))
 
     def spawn(self, *command, **more):
-        process = subprocess.Popen(command, env={}, **more)
+        process = subprocess.Popen(command, **more)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process

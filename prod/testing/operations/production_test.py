@@ -31,7 +31,7 @@ class ProductionTest(ClusterTest):
         with open(file, "w") as output:
             follower = subprocess.Popen(
                 [CLI, "--address", cluster.addresses(), "--format", "jsonl", "changes", "--from",
-                 "oldest"], stdout=output, env={})
+                 "oldest"], stdout=output)
         self.addCleanup(follower.wait)
         self.addCleanup(follower.kill)
         writer = self.writer(cluster, cluster.nodes[2].client)

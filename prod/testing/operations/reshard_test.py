@@ -51,7 +51,7 @@ class ReshardTest(ClusterTest):
             "listen_addr": self.proxy,
             "primary": {"addresses": self.old.addresses().split(","), **login},
             "shadow": {"addresses": self.new.addresses().split(","), **login}}))
-        proxy = subprocess.Popen([PROXY, "--config", self.new.folder / "proxy.yaml"], env={})
+        proxy = subprocess.Popen([PROXY, "--config", self.new.folder / "proxy.yaml"])
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.kill)
         eventually("the proxy serves",

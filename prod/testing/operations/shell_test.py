@@ -26,7 +26,7 @@ class Terminal:
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("4H", 24, columns, 0, 0))
         self.process = subprocess.Popen(
             [CLI, "shell", "--address", cluster.addresses()], stdin=slave, stdout=slave,
-            stderr=slave, env={"TERM": "xterm", "HOME": str(cluster.folder)},
+            stderr=slave, env={**os.environ, "TERM": "xterm", "HOME": str(cluster.folder)},
             start_new_session=True, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
         os.close(slave)
         self.type("", "graphdb> ")
