@@ -2,6 +2,7 @@
 // when they are told to, while other clients keep writing.
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <functional>
 #include <future>
 #include <thread>
@@ -66,6 +67,11 @@ class HeavyWorkTest : public ::testing::Test {
     const std::string status =
         ReadWholeFile(absl::StrCat("/proc/", cluster_->process(0)->pid(), "/status"));
     return std::stod(status.substr(status.find("VmHWM:") + 6)) * 1024;
+  }
+  void ExpectPeakBelow(double bytes) {
+    // AddressSanitizer pads every block, and holds back those that are freed.
+    if (std::getenv("GRAPHDB_SANITIZED") != nullptr) return;
+    EXPECT_LT(PeakResidentBytes(), bytes);
   }
 
   // The id of the running statement with this text and status, as another node sees it.
@@ -141,7 +147,7 @@ TEST_F(HeavyWorkTest, HeavyStatementsCauseNoElectionWhileWritesContinue) {
   EXPECT_TRUE(Eventually([&] { return Metric("graphdb_query_memory_bytes") == 0; }));
   EXPECT_EQ(Metric("graphdb_raft_elections_total"), elections);
   EXPECT_LE(Metric("graphdb_query_memory_peak_bytes"), kBudget);
-  EXPECT_LT(PeakResidentBytes() - resident, 2 * kBudget);
+  ExpectPeakBelow(resident + (2 * kBudget));
   EXPECT_THAT(cluster_->log(0), HasSubstr(absl::StrCat("TIMED_OUT: ", kDense)));
 }
 
@@ -200,7 +206,7 @@ TEST_F(HeavyWorkTest, ASlowReaderOfALargeResultKeepsMemoryFlat) {
       });
   EXPECT_EQ(attempt.error.code(), 0) << attempt.error.message();
   EXPECT_EQ(rows, kRows);
-  EXPECT_LT(PeakResidentBytes() - resident, kBudget);
+  ExpectPeakBelow(resident + kBudget);
 }
 
 TEST_F(HeavyWorkTest, CtrlCStopsAWriteAndSaysSo) {

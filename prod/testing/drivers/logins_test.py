@@ -45,8 +45,6 @@ class LoginsTest(ClusterTest):
             self.skipTest("skipped: the drivers are installed by tools/test")
         # With these settings, the resident size follows the allocations closely.
         os.environ["MALLOC_CONF"] = "thp:never,dirty_decay_ms:0"
-        if "ASAN_OPTIONS" in os.environ:
-            os.environ["ASAN_OPTIONS"] += ":quarantine_size_mb=1:detect_stack_use_after_return=0"
 
     def with_users(self, cluster, *names):
         cluster.start()
@@ -78,7 +76,9 @@ class LoginsTest(ClusterTest):
             finally:
                 cost = peak() - before
                 print(f"{self.id()}: {what}: {cost / MIB:.1f} MiB", file=sys.__stderr__)
-            self.assertLessEqual(cost, COST_MAX)
+            # AddressSanitizer pads every block, and holds back those that are freed.
+            if "GRAPHDB_SANITIZED" not in os.environ:
+                self.assertLessEqual(cost, COST_MAX)
 
     def check_client_port(self, pid, address, cases, **env):
         for case in cases:
