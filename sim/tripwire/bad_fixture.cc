@@ -5,6 +5,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
@@ -22,6 +23,15 @@ struct Cheat {
 };
 
 volatile long sink;
+
+// The tripwire's pthread_create replaces that of AddressSanitizer, which therefore does not know
+// the thread and would reject a join. The simulator itself starts no thread.
+void RunThreadAndExit() {
+  std::atomic<bool> ran = false;
+  const std::thread thread([&ran] { ran = true; });
+  while (!ran) std::this_thread::yield();
+  ::_exit(0);
+}
 
 const Cheat kCheats[] = {
     {"system_clock", [] { sink = std::chrono::system_clock::now().time_since_epoch().count(); }},
@@ -41,7 +51,7 @@ const Cheat kCheats[] = {
        sink = ::getrandom(&byte, 1, 0);
      }},
     {"random_device", [] { sink = static_cast<long>(std::random_device()()); }},
-    {"thread", [] { std::thread([] { sink = 1; }).join(); }},
+    {"thread", RunThreadAndExit},
 };
 
 }  // namespace
