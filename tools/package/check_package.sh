@@ -70,7 +70,7 @@ check_single_file() {
     /usr/share/common-licenses/Apache-2.0; do
     grep -q "^$notice" notices || fail "the licence notices lack $notice"
   done
-  head -c 1000000 "$single_file" >truncated
+  head -c "$(($(stat -c %s "$single_file") / 2))" "$single_file" >truncated
   chmod +x truncated
   expect 1 "incomplete or damaged" ./truncated --version
 }
