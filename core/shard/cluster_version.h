@@ -53,6 +53,8 @@ inline constexpr uint32_t kGarbageQueueClusterVersion = 10;
 inline constexpr uint32_t kDeltaClusterVersion = 10;
 // Adds sorted imports and the bulk load of rows.
 inline constexpr uint32_t kSortedImportClusterVersion = 10;
+// Lets a bulk load of rows yield to a client's write.
+inline constexpr uint32_t kYieldingLoadClusterVersion = 11;
 // Builds indexes by sorted tables, and checks a constraint in the order of its index.
 inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
 // Stores the checkpoint of a full snapshot in the state of the backup.

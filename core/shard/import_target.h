@@ -24,6 +24,11 @@ inline bool BlocksWrites(const v1::ShardImport& import) {
   return import.step() != v1::IMPORT_NONE && import.step() != v1::IMPORT_END;
 }
 
+// Whether a write fails. An import that yields only delays it (rule M10).
+inline bool FailsWrites(const v1::ShardImport& import) {
+  return BlocksWrites(import) && !import.yields();
+}
+
 // The counts of such a shard may include versions that a read must not see, and its journal does
 // not list them.
 inline bool ReceivesCopies(const v1::ShardStateRecord& state) {

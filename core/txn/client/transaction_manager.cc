@@ -150,6 +150,11 @@ Duration TransactionManager::Backoff(uint32_t attempt) {
   return base + random_.UniformDuration(base);
 }
 
+Task<bool> TransactionManager::MakeWayForWrite() {
+  if (make_way_ == nullptr) co_return false;
+  co_return co_await make_way_();
+}
+
 void TransactionManager::NoteCommit(Duration took) { running_->NoteCommit(took); }
 
 AsyncOr<TimestampBlock> TransactionManager::TakeStart(bool may_write) {

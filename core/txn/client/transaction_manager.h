@@ -24,6 +24,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "core/env/random.h"
@@ -124,6 +125,11 @@ class TransactionManager {
   // A transaction by itself, for reads or for callers with their own retry loop.
   AsyncOr<std::unique_ptr<DistributedTransaction>> Begin();
 
+  // Removes an import that yields to writes (rule M10). A failure is not reported: the write then
+  // conflicts with the import, and its next attempt calls this again.
+  Task<bool> MakeWayForWrite();
+  void SetMakeWay(std::function<Task<bool>()> make_way) { make_way_ = std::move(make_way); }
+
   // Keeps long transactions alive at the shards. Call it every life / 4 while requests run.
   void Tick();
   // While the result exists, but for at most kept_life, Tick treats `ts` as the start of a running
@@ -177,6 +183,7 @@ class TransactionManager {
   std::set<uint64_t> void_key_sets_;
   ContentionStats contention_;
   ContentionHistory history_;
+  std::function<Task<bool>()> make_way_;  // may be null
   std::unique_ptr<Running> running_;
 };
 
