@@ -38,6 +38,8 @@ inline constexpr uint32_t kOperationsClusterVersion = 9;
 // Adds deleted values to change records, the change feed on the follower of a live migration, and
 // the recount on request.
 inline constexpr uint32_t kIntegrityClusterVersion = 10;
+// Ends and begins the chains of a backup exactly at the switches of a live migration (rule B11).
+inline constexpr uint32_t kBackupSwitchClusterVersion = 11;
 // Allows lookup indexes to be dropped and created.
 inline constexpr uint32_t kLookupClusterVersion = 10;
 // Adds full-text indexes with analyzer version 2.
