@@ -63,8 +63,10 @@ inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
 inline constexpr uint32_t kResumedBackupClusterVersion = 10;
 // Shards scan for changes, search relationships by type alone, and rank full-text matches.
 inline constexpr uint32_t kLargeQueriesClusterVersion = 10;
+// Records how far expired session marks reach before it removes them (rule T7).
+inline constexpr uint32_t kForgottenSessionsClusterVersion = 11;
 // What this program knows. Raise it with the first behaviour that depends on it.
-inline constexpr uint32_t kNewestClusterVersion = kIntegrityClusterVersion;
+inline constexpr uint32_t kNewestClusterVersion = 11;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;

@@ -189,7 +189,7 @@ TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {
   join();
   EXPECT_TRUE(absl::StrContains(trace_,
                                 "halted: FAILED_PRECONDITION: refused: the cluster is at cluster "
-                                "version 11, this program knows versions through 10"))
+                                "version 12, this program knows versions through 11"))
       << trace_;
   SetActiveMutant("upgrade.admits-old");
   join();

@@ -52,6 +52,7 @@ struct Tuning {
   uint32_t dedupe_retention_periods = 1200;      // of half a second
   uint32_t version_retention_periods = 1320;     // likewise
   uint32_t session_retention_periods = 172'800;  // likewise
+  uint32_t expired_sessions_max = 100'000;       // txn.expired_sessions_max
   uint32_t collect_entries_max = 2'000;
   uint64_t oracle_bound_window = 1'000'000;  // how far ahead the bound is persisted
   uint32_t id_block = 1'000;                 // counters a gateway takes at once

@@ -23,7 +23,7 @@ from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # no
                                          expect_equal, retry)
 
 _OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5, "775458e": 9}
-_NEW_CLUSTER_VERSION = 10
+_NEW_CLUSTER_VERSION = 11
 _SWITCH_SECONDS = 5  # within which a version that is not held would rise
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
 _KINDS_CLUSTER_VERSION = 8  # the same for kinds.py and analyzers.py
