@@ -38,8 +38,11 @@ struct ClientFaults {
   uint32_t patient_ppm = 0;    // of requests: it waits ten times as long as others
   uint32_t tardy_ppm = 0;      // of retries: they come up to tardy_max later
   Duration tardy_max = Duration::Seconds(30);
-  uint32_t anonymous_ppm = 0;  // of writes: sent without a session, so never asked for again
-  uint32_t stepwise_ppm = 0;   // of requests: made as a transaction of several steps
+  uint32_t anonymous_ppm = 0;    // of writes: sent without a session, so never asked for again
+  uint32_t stepwise_ppm = 0;     // of requests: made as a transaction of several steps
+  uint32_t new_session_ppm = 0;  // of writes: the first of a new session, as those of the CLI are
+  uint32_t dated_ppm = 0;        // of writes: they carry their time of issue
+  Duration clock_offset_max;     // by which that time may be wrong
 
   friend bool operator==(const ClientFaults&, const ClientFaults&) = default;
 };
