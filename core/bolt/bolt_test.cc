@@ -102,6 +102,16 @@ TEST_F(SessionTest, ResetInterruptsAStatement) {
   EXPECT_EQ(host_.requests().front().backlog(), std::nullopt);
 }
 
+TEST(SummaryTest, AnExplainedStatementOfAnOlderServerDoesNotPassForARead) {
+  v1::ClientResponse response;
+  response.set_last(true);
+  response.set_statement_kind(v1::STATEMENT_EXPLAIN);
+  Call call;
+  call.Add(response);
+  EXPECT_THAT(Summary(call, {.version = {5, 0}, .database = "neo4j"}).bytes(),
+              HasSubstr("\x84type\x82rw"));
+}
+
 TEST_F(SessionTest, ASlowReaderShowsAsBacklog) {
   RunAndPull();
   Rows();

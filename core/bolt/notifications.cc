@@ -50,18 +50,18 @@ NotificationFilter NotificationFilter::With(const v1::Value& extra) const {
   return filter;
 }
 
-void PackNotifications(const v1::QueryRows& rows, Version version, bool had_columns, bool had_rows,
-                       Packer& out) {
-  const auto count = static_cast<size_t>(rows.notifications_size());
+void PackNotifications(const Notifications& notifications, Version version, bool had_columns,
+                       bool had_rows, Packer& out) {
+  const auto count = static_cast<size_t>(notifications.size());
   if (version < kSinceGqlStatuses) {
     out.String("notifications").List(count);
-    for (const v1::Notification& each : rows.notifications()) PackNotification(each, out);
+    for (const v1::Notification& each : notifications) PackNotification(each, out);
     return;
   }
   // GQL lists "no data" first, then the warnings, and then success.
   out.String("statuses").List(count + 1);
   if (had_columns && !had_rows) PackOutcome("02000", "note: no data", out);
-  for (const v1::Notification& each : rows.notifications()) PackWarning(each, out);
+  for (const v1::Notification& each : notifications) PackWarning(each, out);
   if (!had_columns) PackOutcome("00001", "note: successful completion - omitted result", out);
   if (had_columns && had_rows) PackOutcome("00000", "note: successful completion", out);
 }

@@ -19,8 +19,10 @@ struct NotificationFilter {
   NotificationFilter With(const v1::Value& extra) const;
 };
 
+using Notifications = google::protobuf::RepeatedPtrField<v1::Notification>;
+
 // Adds one entry to the dictionary of a summary. `had_rows` says whether the result had a row.
-void PackNotifications(const v1::QueryRows& rows, Version version, bool had_columns, bool had_rows,
-                       Packer& out);
+void PackNotifications(const Notifications& notifications, Version version, bool had_columns,
+                       bool had_rows, Packer& out);
 
 }  // namespace graphdb::bolt

@@ -60,7 +60,12 @@ void PackPlan(const v1::QueryRows& rows, bool measured, Packer& out) {
   }
 }
 
-const char* TypeOf(v1::StatementKind kind) {
+// Tools explain an untrusted statement to learn whether it writes. If the answer comes from an
+// older server that does not say so, the statement must not pass for a read.
+const char* TypeOf(const v1::ClientResponse& last) {
+  const bool explained = last.statement_kind() == v1::STATEMENT_EXPLAIN;
+  const v1::StatementKind kind = explained ? last.explained_kind() : last.statement_kind();
+  if (explained && kind == v1::STATEMENT_UNSPECIFIED) return "rw";
   if (kind == v1::STATEMENT_WRITE) return "w";
   if (kind == v1::STATEMENT_READ_WRITE) return "rw";
   return kind == v1::STATEMENT_SCHEMA ? "s" : "r";
@@ -97,24 +102,27 @@ Packer FailureMessage(const Failure& failure, Version version) {
 std::string Bookmark(uint64_t timestamp) { return absl::StrCat("graphdb:", timestamp); }
 
 Packer Summary(const Call& result, const SummaryOptions& options) {
-  const v1::ClientResponse& last = *result.last();
+  // A read that the driver has abandoned has no last response.
+  const v1::ClientResponse& last = result.last().has_value() ? *result.last() : *result.first();
+  const bool measured = last.statement_kind() != v1::STATEMENT_EXPLAIN;
   const bool has_plan = last.rows().profile_size() > 0;
   const bool has_counters = last.rows().counters().ByteSizeLong() > 0;
-  const bool notifies = options.notifies && last.rows().notifications_size() > 0;
+  const Notifications none;
+  const Notifications& shown = options.notifies ? last.rows().notifications() : none;
+  const bool notifies = !shown.empty() || options.version >= kSinceGqlStatuses;
   size_t entries = 3;
   for (const bool present : {has_plan, has_counters, notifies, options.with_bookmark}) {
     entries += present ? 1 : 0;
   }
   Packer out = Success(entries);
-  out.String("type").String(TypeOf(last.statement_kind())).String("db").String(options.database);
+  out.String("type").String(TypeOf(last)).String("db").String(options.database);
   out.String("t_last").Integer(options.elapsed_ms);
   if (options.with_bookmark) out.String("bookmark").String(Bookmark(last.commit_timestamp()));
   if (has_counters) PackCounters(last.rows().counters(), out.String("stats"));
   if (notifies) {
-    const bool had_columns = result.first()->rows().columns_size() > 0;
-    PackNotifications(last.rows(), options.version, had_columns, result.had_rows(), out);
+    const bool had_columns = measured && result.first()->rows().columns_size() > 0;
+    PackNotifications(shown, options.version, had_columns, result.had_rows(), out);
   }
-  const bool measured = last.statement_kind() != v1::STATEMENT_EXPLAIN;
   if (has_plan) PackPlan(last.rows(), measured, out.String(measured ? "profile" : "plan"));
   return out;
 }

@@ -33,7 +33,7 @@ struct SummaryOptions {
   bool with_bookmark = false;  // only an auto-commit transaction has one here
   bool notifies = true;
 };
-// What follows the last record. Requires the last response.
+// What follows the last record. Requires the last response, or a running read.
 Packer Summary(const Call& result, const SummaryOptions& options);
 
 }  // namespace graphdb::bolt

@@ -206,9 +206,7 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
 
 bool Session::Abandon() {
   results_.clear();
-  Packer summary = Success(3);
-  summary.String("type").String("r").String("db").String(database_);
-  return Answer(summary.String("t_last").Integer(0));
+  return Answer(Summary(*progress_.call, {.version = options_.version, .database = database_}));
 }
 
 bool Session::Commit() {

@@ -171,6 +171,8 @@ class StatementReader {
   void OnSummary(const v1::Value& data) {
     answer_.type = EntryOf(data, "type").string_value();
     ExpectMilliseconds(EntryOf(data, "t_last"));
+    explained_ = EntryOf(data, "plan").has_map_value();
+    if (style_.version >= 56) Expect(ExampleText(EntryOf(data, "statuses")), "[**]");
     for (const v1::MapEntry& entry : data.map_value().entries()) {
       const std::string& key = entry.key();
       if (key == "stats") OnCounters(entry.value());
@@ -240,11 +242,11 @@ class StatementReader {
               : absl::StrCat("{category: 'GENERIC', code: '", code, "', description: ", description,
                              ", severity: 'WARNING', title: ", title, "}"));
     }
-    if (expected.empty()) Expect(ExampleText(list), "a warning");
+    if (expected.empty() && !gql) Expect(ExampleText(list), "a warning");
     const auto status = [](const char* code, const char* text) {
       return absl::StrCat("{gql_status: '", code, "', status_description: 'note: ", text, "'}");
     };
-    if (gql && answer_.rows.columns_size() == 0) {
+    if (gql && (answer_.rows.columns_size() == 0 || explained_)) {
       expected.push_back(status("00001", "successful completion - omitted result"));
     } else if (gql && answer_.rows.rows_size() == 0) {
       expected.insert(expected.begin(), status("02000", "no data"));
@@ -257,6 +259,7 @@ class StatementReader {
   const BoltStyle style_;
   const std::string database_;
   Stage stage_ = Stage::kHello;
+  bool explained_ = false;
   int64_t fetched_ = 0;  // by the current PULL
   BoltAnswer answer_;
   std::string problem_;  // the first one

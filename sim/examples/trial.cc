@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "sim/examples/value_text.h"
 
 namespace graphdb::sim {
@@ -143,17 +144,18 @@ ExampleTrial::ExampleTrial(ExampleStep step, TrialSetting setting, Random& rng)
 }
 
 v1::StatementKind ExampleTrial::ExpectedKind(const v1::QueryRows& rows) const {
-  if (absl::StrContains(query_.text(), "EXPLAIN ")) return v1::STATEMENT_EXPLAIN;
   if (!step_.writes) return v1::STATEMENT_READ;
-  if (IsSchemaChange(query_.text())) return v1::STATEMENT_SCHEMA;
+  if (IsSchemaChange(absl::StripPrefix(query_.text(), "EXPLAIN "))) return v1::STATEMENT_SCHEMA;
   return rows.columns_size() == 0 ? v1::STATEMENT_WRITE : v1::STATEMENT_READ_WRITE;
 }
 
 TrialVerdict ExampleTrial::Judge(const v1::ErrorInfo& error, const v1::QueryRows& rows,
                                  v1::StatementKind kind) const {
   if (error.code() == 0) {
-    if (kind == ExpectedKind(rows)) return JudgeRows(rows);
-    return Compare(v1::StatementKind_Name(kind), v1::StatementKind_Name(ExpectedKind(rows)));
+    const bool explains = absl::StrContains(query_.text(), "EXPLAIN ");
+    const v1::StatementKind expected = explains ? v1::STATEMENT_EXPLAIN : ExpectedKind(rows);
+    if (kind == expected) return JudgeRows(rows);
+    return Compare(v1::StatementKind_Name(kind), v1::StatementKind_Name(expected));
   }
   const ErrorClass& wanted = step_.error;
   const auto describe = [](absl::string_view type, absl::string_view detail, int reason, int code) {

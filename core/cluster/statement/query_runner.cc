@@ -62,11 +62,22 @@ bool ParseStoredRows(const std::string& bytes, v1::QueryRows* rows) {
   return rows->ParseFromCodedStream(&in) && in.ConsumedEntireMessage();
 }
 
-v1::StatementKind KindOf(const cypher::Plan& plan) {
-  if (plan.explain()) return v1::STATEMENT_EXPLAIN;
-  if (!plan.is_write()) return v1::STATEMENT_READ;
-  if (plan.changes_schema()) return v1::STATEMENT_SCHEMA;
-  return plan.columns().empty() ? v1::STATEMENT_WRITE : v1::STATEMENT_READ_WRITE;
+v1::StatementKind KindOf(bool writes, bool changes_schema, bool has_columns) {
+  if (!writes) return v1::STATEMENT_READ;
+  if (changes_schema) return v1::STATEMENT_SCHEMA;
+  return has_columns ? v1::STATEMENT_READ_WRITE : v1::STATEMENT_WRITE;
+}
+
+void SetKinds(const cypher::Plan& plan, v1::ClientResponse* last) {
+  if (!plan.explain()) {
+    last->set_statement_kind(
+        KindOf(plan.is_write(), plan.changes_schema(), !plan.columns().empty()));
+    return;
+  }
+  const cypher::Plan::Explained& explained = plan.explained();
+  last->set_statement_kind(v1::STATEMENT_EXPLAIN);
+  last->set_explained_kind(
+      KindOf(explained.is_write, explained.is_schema_command, !explained.columns.empty()));
 }
 
 // No client may repeat such a statement on its own.
@@ -342,7 +353,7 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
   options.notify = [&notifications](cypher::Notification one) {
     notifications.Add(std::move(one));
   };
-  results_.Restart(plan_as_profile_ ? std::vector<std::string>() : plan_->columns());
+  results_.Restart(plan_as_profile_ ? plan_->explained().columns : plan_->columns());
   const std::shared_ptr<const cypher::Plan>& plan = on_image ? choice->plan() : plan_;
   statement::ReturnedNodes returned(results_);
   const bool lists_nodes = on_image && transaction.validates_reads() && !plan_->is_repeatable();
@@ -477,7 +488,7 @@ txn::AsyncOr<v1::ClientResponse> QueryRun::Run(txn::TransactionManager& manager,
   }
   v1::ClientResponse last;
   last.set_commit_timestamp(outcome.commit_ts.value());
-  last.set_statement_kind(KindOf(*plan_));
+  SetKinds(*plan_, &last);
   GRAPHDB_CO_ASSIGN_OR_RETURN(*last.mutable_rows(), co_await results_.Finish());
   co_return last;
 }

@@ -76,6 +76,13 @@ struct Counters {
 
 class Plan {
  public:
+  // What a statement that begins with EXPLAIN would do without that word.
+  struct Explained {
+    std::vector<std::string> columns;
+    bool is_write = false;
+    bool is_schema_command = false;  // it is not a procedure, and it changes the schema
+  };
+
   Plan();
   ~Plan();
 
@@ -110,6 +117,7 @@ class Plan {
   bool calls_builtin() const { return calls_builtin_; }
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
+  const Explained& explained() const { return explained_; }  // requires explain()
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
 
@@ -124,6 +132,7 @@ class Plan {
   std::unique_ptr<Statement> statement_;
   std::unique_ptr<PlanNode> root_;
   std::vector<std::string> columns_;
+  Explained explained_;
   bool is_write_ = false;
   bool has_inner_transactions_ = false;
   bool reads_files_ = false;

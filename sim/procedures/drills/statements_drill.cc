@@ -367,6 +367,10 @@ class StatementsDrill {
       const CallResult result = console_.Settle(CypherCommand(text));
       console_.ExpectAnswer(result.response.statement_kind() == kind,
                             "the kind of a statement is wrong", result);
+      if (kind == v1::STATEMENT_EXPLAIN) continue;
+      const CallResult explained = console_.Settle(CypherCommand(absl::StrCat("EXPLAIN ", text)));
+      console_.ExpectAnswer(explained.response.explained_kind() == kind,
+                            "the kind of an explained statement is wrong", explained);
     }
     const CallResult profiled =
         console_.Settle(CypherCommand("PROFILE UNWIND [1, 2] AS i RETURN i"));
