@@ -1,5 +1,6 @@
 #include "core/bolt/routing.h"
 
+#include "absl/strings/match.h"
 #include "core/bolt/responses.h"
 
 namespace graphdb::bolt {
@@ -44,12 +45,17 @@ Routes RoutesOf(const OwnRoute& own, const std::string& asked_address) {
 
 Packer RoutingTable(const Routes& routes, const std::string& database) {
   Packer out = Success(1);
-  out.String("rt").Map(3).String("ttl").Integer(routes.seconds).String("db").String(database);
+  out.String("rt").Map(database.empty() ? 2 : 3).String("ttl").Integer(routes.seconds);
+  if (!database.empty()) out.String("db").String(database);
   out.String("servers").List(3);
   for (const char* role : {"ROUTE", "READ", "WRITE"}) {
     out.Map(2).String("role").String(role).String("addresses").Strings(routes.addresses);
   }
   return out;
+}
+
+bool MayGuessDatabase(absl::string_view product) {
+  return !absl::StartsWith(product, "neo4j-javascript/");
 }
 
 }  // namespace graphdb::bolt

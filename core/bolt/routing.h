@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/bolt/packstream.h"
 #include "proto/client.pb.h"
 
@@ -31,6 +32,13 @@ struct OwnRoute {
 // `asked_address` is the one that the driver has connected to, or empty.
 Routes RoutesOf(const v1::ClusterStatus& status, const std::string& asked_address);
 Routes RoutesOf(const OwnRoute& own, const std::string& asked_address);
+// `database` is empty if the table must not name one.
 Packer RoutingTable(const Routes& routes, const std::string& database);
+
+// Whether the driver may be told to use a cached table for a session that names no database. The
+// JavaScript driver then removes a failed node from another table than the one that it uses, and
+// keeps choosing that node until the table expires. It gets a table without a name instead, which
+// it both reuses and corrects. `product` is that of the `bolt_agent` of HELLO.
+bool MayGuessDatabase(absl::string_view product);
 
 }  // namespace graphdb::bolt

@@ -157,7 +157,9 @@ bool Session::Hello(const Message& message) {
   success.String("connection_id").String(absl::StrCat("bolt-", options_.id % 1'000'000'000));
   success.String("hints").Map(2);
   success.String("connection.recv_timeout_seconds").Integer(kReceiveTimeoutSeconds);
-  success.String("ssr.enabled").Boolean(true);  // every node accepts every statement
+  const std::string& product = Entry(Entry(extra, "bolt_agent"), "product").string_value();
+  may_guess_database_ = MayGuessDatabase(product) || options_.own_route.has_value();
+  success.String("ssr.enabled").Boolean(may_guess_database_);  // every node accepts every statement
   if (options_.version < kSinceLogOn) return LogOn(extra, std::move(success));
   state_ = State::kLoggedOut;
   return Answer(success);
@@ -226,7 +228,9 @@ bool Session::Route(const Message& message) {
   if (!progress_.call->last().has_value()) return false;
   if (progress_.call->failed()) return Fail(progress_.call->last()->error());
   const Routes routes = RoutesOf(progress_.call->last()->admin().cluster_status(), asked);
-  if (!routes.addresses.empty()) return Answer(RoutingTable(routes, database_));
+  const bool unnamed =
+      !may_guess_database_ && Entry(message.fields[2], "db").string_value().empty();
+  if (!routes.addresses.empty()) return Answer(RoutingTable(routes, unnamed ? "" : database_));
   return Fail({"Neo.TransientError.General.DatabaseUnavailable",
                "this node does not reach a cluster that is ready"});
 }

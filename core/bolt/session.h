@@ -129,6 +129,7 @@ class Session : public std::enable_shared_from_this<Session> {
   const Options options_;
   Dialect dialect_;
   NotificationFilter filter_of_hello_;
+  bool may_guess_database_ = true;  // see MayGuessDatabase
   State state_ = State::kNew;
   std::optional<v1::Credentials> credentials_;
   uint64_t sequence_ = 0;

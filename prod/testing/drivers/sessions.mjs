@@ -102,6 +102,57 @@ await run({
     assert.equal(await one('MATCH (a:Account {id: $id}) RETURN a.cents', { id }), 500n);
   },
 
+  // The types, columns and statuses are those of Neo4j 5.26.
+  async summaries() {
+    const session = driver.session();
+    const explained = [
+      ['MATCH (n) RETURN n, 1 AS b', 'r', ['n', 'b']],
+      ['MATCH (n) FINISH', 'r', []],
+      ['CALL db.labels()', 'r', ['label']],
+      ['SHOW INDEXES YIELD name', 'r', ['name']],
+      ['UNWIND [1] AS i CALL { RETURN 1 AS a } IN TRANSACTIONS RETURN a', 'r', ['a']],
+      ['MATCH (n) DETACH DELETE n', 'w', []],
+      ['MERGE (n:X)', 'w', []],
+      ['MATCH (n) REMOVE n:X', 'w', []],
+      ['FOREACH (i IN [1] | CREATE ())', 'w', []],
+      ['CYPHER 5 CREATE () FINISH', 'w', []],
+      ['UNWIND [1] AS i CALL { CREATE () } IN TRANSACTIONS', 'w', []],
+      ['MATCH (n) CALL db.create.setNodeVectorProperty(n, "v", [1.0])', 'w', []],
+      ['CALL db.index.vector.createNodeIndex("v", "X", "v", 2, "cosine")', 'w', []],
+      ['MATCH (n) SET n.a = 1 RETURN n.a', 'rw', ['n.a']],
+      ['CALL { CREATE () } RETURN 1 AS a', 'rw', ['a']],
+      ['RETURN 1 AS a UNION CREATE () RETURN 2 AS a', 'rw', ['a']],
+      ['CREATE INDEX i FOR (n:X) ON (n.a)', 's', []],
+      ['DROP INDEX i IF EXISTS', 's', []],
+    ];
+    for (const [text, type, columns] of explained) {
+      const result = session.run(`EXPLAIN ${text}`);
+      const keys = await result.keys();
+      const { queryType, gqlStatusObjects: [{ gqlStatus }], plan } = await result.summary();
+      assert.deepEqual([queryType, keys, gqlStatus, !!plan], [type, columns, '00001', true], text);
+    }
+
+    // No procedure that may write passes for a read.
+    const { records } = await session.run('SHOW PROCEDURES YIELD name, mode, argumentDescription');
+    const writing = records.filter((record) => ['WRITE', 'SCHEMA'].includes(record.get('mode')));
+    assert.ok(writing.length > 20);
+    for (const [name, , parameters] of writing) {
+      const text = `EXPLAIN CALL ${name}(${parameters.map(() => '$p').join(', ')})`;
+      assert.match((await session.run(text, { p: null })).summary.queryType, /w/, text);
+    }
+  },
+
+  // The test stops a node. The driver must give it up at the first failure, although the sessions
+  // name no database.
+  async stoppedNode() {
+    const attempt = () => driver.session().run('RETURN 1').then(() => 0, () => 1);
+    for (let i = 0; i < 9; ++i) assert.equal(await attempt(), 0);
+    await handOver();
+    let failures = 0;
+    for (let i = 0; i < 30; ++i) failures += await attempt();
+    assert.ok(failures <= 1, `${failures} of 30 statements failed`);
+  },
+
   // The test cuts the node of urls[0] off from the others.
   async cutOff() {
     await one('RETURN 1');

@@ -20,7 +20,7 @@ class SessionsTest(DriverTestCase):
         url = f"bolt://{cluster.nodes[0].bolt}"
         runs = [(driver, case) for driver in DRIVERS for case in ("discard", "notifications")]
         runs += [(OLD_DRIVER, "bolt44"), (OLD_DRIVER, "notifications")]
-        runs += [(DRIVERS[-1], "lostCommit")]
+        runs += [(DRIVERS[-1], "lostCommit"), (DRIVERS[-1], "summaries")]
         for driver, case in runs:
             with self.subTest(driver=driver, case=case):
                 self.end(self.begin(driver, case, url))
@@ -38,7 +38,12 @@ class SessionsTest(DriverTestCase):
         cluster.start()
         url = f"neo4j://{cluster.nodes[0].bolt}"
         self.end(self.begin(OLD_DRIVER, "bolt44", url))
+        clients = [self.begin(driver, "stoppedNode", url) for driver in DRIVERS]
+        for client in clients:
+            self.await_ready(client)
         cluster.nodes[2].kill()
+        for client in clients:
+            self.end(client)
         cluster.cli("exec", "CREATE ()")
         self.end(self.begin(DRIVERS[-1], "nodeDown", url))
         client = self.begin(DRIVERS[-1], "cutOff", url)
