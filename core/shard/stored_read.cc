@@ -118,7 +118,10 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
                              ReadImagePage(reader, options.shard, *state, *read.image, ts, limits));
   }
   if (read.search.has_value()) {
-    const SearchLimits limits{EntriesMax(read.search->limit(), options), options.bytes_max};
+    SearchLimits limits{EntriesMax(read.search->limit(), options), options.bytes_max};
+    if (read.search->bytes_max() > 0) {
+      limits.bytes_max = std::min<size_t>(limits.bytes_max, read.search->bytes_max());
+    }
     GRAPHDB_ASSIGN_OR_RETURN(
         *out->mutable_search(),
         SearchAny({reader, options.shard, *state, ts, limits}, *read.search, options));

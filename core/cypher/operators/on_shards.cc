@@ -15,7 +15,6 @@
 namespace graphdb::cypher {
 namespace {
 
-constexpr size_t kDecodedBytesPerByte = 8;
 constexpr size_t kPageGrowth = 4;
 
 absl::Status BadOutput() { return absl::InternalError("a shard's output does not fit the plan"); }
@@ -132,6 +131,7 @@ class OnShards : public Operator {
   }
 
   Task<absl::Status> ReadPage() {
+    search_.page_bytes = context_.page_bytes();
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::ReducedPage page, co_await context_.transaction().ReduceNodes(
                                                            search_, program_, cursor_));
     outputs_ = std::move(page.outputs);
@@ -146,7 +146,7 @@ class OnShards : public Operator {
       largest = std::max(largest, output.size());
     }
     charge_.Clear();
-    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(bytes + largest * kDecodedBytesPerByte));
+    GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(bytes + largest * txn::kDecodedBytesPerByte));
     // A page may have no rows at all, and the statement must still notice its timeout.
     co_return co_await context_.Work(context_.limits().batch_rows / 4);
   }

@@ -239,6 +239,7 @@ class SearchOperator : public Operator {
   }
 
   txn::AsyncOr<txn::ElementPage> FindElements() {
+    search_.page_bytes = context_.page_bytes();
     absl::StatusOr<txn::ElementPage> page =
         co_await context_.transaction().FindElements(search_, cursor_);
     if (!search_.ordered || cursor_.has_value() || !absl::IsNotFound(page.status())) co_return page;

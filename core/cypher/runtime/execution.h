@@ -196,6 +196,10 @@ class ExecutionContext {
   size_t buffer_bytes() const {
     return std::min(limits().adjacency_bytes_max, limits().memory_bytes_max / 8);
   }
+  // What a page of a search may take, so that operators that hold half of the memory can spill.
+  size_t page_bytes() const {
+    return (options_.spill != nullptr ? MemoryAllowed() : limits().memory_bytes_max) / 4;
+  }
   // What memory_used() may reach, given the other statements of the node. Requires a SpillSpace.
   size_t MemoryAllowed() const;
   // Whether an operator that holds `own_bytes` should write further rows to disk.

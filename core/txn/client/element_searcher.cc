@@ -129,6 +129,9 @@ v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_p
   if (!search.lacking.empty()) request.set_lacking(search.lacking);
   request.set_limit(static_cast<uint32_t>(
       std::min<size_t>(std::max(search.enough, kPageNodesMin()), options_.page_nodes_max)));
+  // The caller holds the pages of all shards, and decodes one at a time.
+  const size_t bytes = search.page_bytes / (client_.map().shards().size() + kDecodedBytesPerByte);
+  if (bytes <= UINT32_MAX) request.set_bytes_max(static_cast<uint32_t>(std::max<size_t>(bytes, 1)));
   return read;
 }
 

@@ -72,8 +72,11 @@ struct ElementSearch {
   std::string substring = {};
   // Reverses the order of `ordered`. kNotFound at the first page if the shards cannot do that.
   bool descending = false;
-  std::string lacking = {};  // nodes that have this property may be left out
+  std::string lacking = {};      // nodes that have this property may be left out
+  size_t page_bytes = SIZE_MAX;  // a hint for the memory that a page of all shards may take
 };
+// How many times as much memory as its bytes an output of ReduceNodes may take once it is decoded.
+inline constexpr size_t kDecodedBytesPerByte = 8;
 // Sets `values` and `ranges`. Repeated values are dropped.
 void SetValues(std::vector<graph::ExactValue> values, ElementSearch* search);
 
