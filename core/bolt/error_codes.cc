@@ -63,6 +63,7 @@ constexpr TypeRow kByType[] = {
     {"EntityNotFound", "", {"ClientError.Statement.EntityNotFound", {"25N13"}}},
     {"ExternalResourceFailed", "", {"ClientError.Statement.ExternalResourceFailed", {"22000"}}},
     {"SemanticError", "NotOnSystemDatabase", {kSemantic.name, {"42N17"}}},
+    {"MemoryInUse", "", {"TransientError.General.MemoryPoolOutOfMemoryError", {"51N72"}}},
     {"NotSupported", "", {kSemantic.name, {"42NG0"}}},
     {"ConstraintVerificationFailed", "", {kViolation.name, {"G1001"}}},
 

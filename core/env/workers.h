@@ -23,6 +23,7 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
@@ -36,11 +37,25 @@ class Workers {
   // The lanes take turns, so that a queue of statements does not starve the reads they wait for.
   enum class Lane : uint8_t { kRead, kStatement, kBackground };
   static constexpr int kLaneCount = 3;
+  // Identifies the statement that a job belongs to.
+  using Owner = uint64_t;
+  // Both lists are sorted. The jobs of all other statements have the normal priority.
+  struct Priorities {
+    std::vector<Owner> preferred;
+    std::vector<Owner> deferred;
+
+    friend bool operator==(const Priorities&, const Priorities&) = default;
+  };
 
   virtual ~Workers() = default;
 
   // Called on the deterministic thread. `kind` names the job in traces and is a literal.
   virtual void Run(Lane lane, const char* kind, Job work, Job done) = 0;
+  // As Run in Lane::kStatement, with the priority of `owner`.
+  virtual void RunFor(Owner owner, const char* kind, Job work, Job done) = 0;
+  // Called on the deterministic thread. It also applies to queued and paused jobs. The priorities
+  // divide the time of Lane::kStatement as env::WorkerShares says.
+  virtual void SetPriorities(Priorities priorities) = 0;
   // How many jobs may run at the same time.
   virtual size_t threads() const = 0;
   // Called inside `work`. Returns true once the job has used up its time slice.

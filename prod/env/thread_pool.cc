@@ -1,20 +1,28 @@
 #include "prod/env/thread_pool.h"
 
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "core/base/check.h"
 #include "prod/env/thread_priority.h"
 
 namespace graphdb::prod {
+namespace {
+
+constexpr auto kStatementLane = static_cast<size_t>(env::Workers::Lane::kStatement);
+
+}  // namespace
 
 struct ThreadPool::Turn {
-  bool HasLasted(Duration time) const {
-    return std::chrono::steady_clock::now() - began >= std::chrono::nanoseconds(time.nanoseconds());
+  Duration Elapsed() const {
+    return Duration::Nanoseconds((std::chrono::steady_clock::now() - began).count());
   }
+  bool HasLasted(Duration time) const { return Elapsed() >= time; }
 
   std::chrono::steady_clock::time_point began;
   bool of_statement = false;
+  Owner owner = 0;
 };
 
 struct ThreadPool::Paused {
@@ -52,9 +60,51 @@ bool ThreadPool::AddThread() {
 }
 
 void ThreadPool::Run(Lane lane, const char* kind, Job work, Job done) {
+  Submit(lane, {0, kind, std::move(work), std::move(done)});
+}
+
+void ThreadPool::RunFor(Owner owner, const char* kind, Job work, Job done) {
+  Submit(Lane::kStatement, {owner, kind, std::move(work), std::move(done)});
+}
+
+void ThreadPool::SetPriorities(Priorities priorities) {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  shares_.Set(std::move(priorities));
+  for (const size_t lane : {kDeferredLane, kPreferredLane, kPausedLane, kStatementLane}) {
+    for (Queued& job : std::exchange(lanes_[lane], {})) {
+      lanes_[LaneOfStatement(job)].push_back(std::move(job));
+    }
+  }
+}
+
+size_t ThreadPool::LaneOfStatement(const Queued& job) const {
+  const env::WorkerShares::Priority priority = shares_.Of(job.owner);
+  if (priority == env::WorkerShares::kPreferred) return kPreferredLane;
+  if (priority == env::WorkerShares::kDeferred) return kDeferredLane;
+  return job.paused != nullptr ? kPausedLane : kStatementLane;
+}
+
+// The first lanes take turns. The other priorities use the turns of the statements' lane.
+size_t ThreadPool::NextLane() {
+  const std::optional<env::WorkerShares::Priority> priority =
+      shares_.Next({!lanes_[kPreferredLane].empty(),
+                    !lanes_[kStatementLane].empty() || !lanes_[kPausedLane].empty(),
+                    !lanes_[kDeferredLane].empty()});
+  while (true) {
+    size_t lane = next_lane_++ % (kPausedLane + 1);
+    if (lane == kStatementLane || lane == kPausedLane) {
+      if (priority == env::WorkerShares::kPreferred) lane = kPreferredLane;
+      if (priority == env::WorkerShares::kDeferred) lane = kDeferredLane;
+    }
+    if (!lanes_[lane].empty()) return lane;
+  }
+}
+
+void ThreadPool::Submit(Lane lane, Queued job) {
   std::unique_lock<std::mutex> lock(mutex_);
   if (stopped_) return;
-  lanes_[static_cast<size_t>(lane)].push_back({kind, std::move(work), std::move(done)});
+  const size_t index = lane == Lane::kStatement ? LaneOfStatement(job) : static_cast<size_t>(lane);
+  lanes_[index].push_back(std::move(job));
   ++queued_;
   const bool wakes = turns_.size() < turns_max_ || watching_ == 0;
   lock.unlock();
@@ -73,7 +123,7 @@ bool ThreadPool::Pause(absl::FunctionRef<bool()> wanted) {
   std::unique_lock<std::mutex> lock(mutex_);
   if (stopped_) return false;
   paused_.insert(paused.get());
-  std::erase(turns_, paused->turn);
+  EndTurn(*paused->turn);
   WakeIfUseful();
   lock.unlock();
   loop_->Post("worker.pause", [this, paused, wanted] {
@@ -95,7 +145,10 @@ void ThreadPool::Requeue(Paused& paused) {
   if (!paused.wanted || idle_ == 0 || (queued_ == 0 && turns_.size() < turns_max_)) {
     return Resume(paused);
   }
-  lanes_[kPausedLane].emplace_back().paused = &paused;
+  Queued job;
+  job.owner = paused.turn->owner;
+  job.paused = &paused;
+  lanes_[LaneOfStatement(job)].push_back(std::move(job));
   ++queued_;
   WakeIfUseful();
 }
@@ -111,6 +164,20 @@ void ThreadPool::BeginTurn(Turn& turn) {
   turns_.push_back(&turn);
 }
 
+void ThreadPool::EndTurn(const Turn& turn) {
+  std::erase(turns_, &turn);
+  if (turn.of_statement) shares_.Charge(shares_.Of(turn.owner), turn.Elapsed());
+}
+
+void ThreadPool::ResumeAllQueued() {
+  for (std::deque<Queued>& lane : lanes_) {
+    for (const Queued& job : lane) {
+      if (job.paused != nullptr) Resume(*job.paused);
+    }
+    queued_ -= std::erase_if(lane, [](const Queued& job) { return job.paused != nullptr; });
+  }
+}
+
 bool ThreadPool::HasFreeTurn() {
   if (turns_.size() < turns_max_) return true;
   std::erase_if(turns_,
@@ -121,10 +188,12 @@ bool ThreadPool::HasFreeTurn() {
 bool ThreadPool::Take(bool had_job, Queued* job) {
   Turn& turn = TurnOfThisThread();
   std::unique_lock<std::mutex> lock(mutex_);
-  std::erase(turns_, &turn);
-  if (had_job) ++idle_;
-  size_t lane = kPausedLane;
-  while (lane == kPausedLane) {
+  if (had_job) {
+    EndTurn(turn);
+    ++idle_;
+  }
+  size_t lane = 0;
+  while (true) {
     wake_.wait(lock, [this] { return stopped_ || queued_ > 0; });
     if (stopped_) return false;
     if (!HasFreeTurn()) {
@@ -133,20 +202,18 @@ bool ThreadPool::Take(bool had_job, Queued* job) {
       --watching_;
       continue;
     }
-    while (lanes_[next_lane_ % lanes_.size()].empty()) ++next_lane_;
-    lane = next_lane_++ % lanes_.size();
+    lane = NextLane();
     *job = std::move(lanes_[lane].front());
     lanes_[lane].pop_front();
     --queued_;
-    if (lane == kPausedLane) Resume(*job->paused);
+    if (job->paused == nullptr) break;
+    Resume(*job->paused);
   }
-  turn.of_statement = lane == static_cast<size_t>(Lane::kStatement);
+  turn.of_statement = lane == kStatementLane || lane > kPausedLane;
+  turn.owner = job->owner;
   BeginTurn(turn);
   // One thread stays idle, to use or pass on the turn of a job that pauses or is overdue.
-  if (--idle_ == 0 && !AddThread()) {
-    queued_ -= lanes_[kPausedLane].size();
-    for (const Queued& one : std::exchange(lanes_[kPausedLane], {})) Resume(*one.paused);
-  }
+  if (--idle_ == 0 && !AddThread()) ResumeAllQueued();
   WakeIfUseful();
   return true;
 }

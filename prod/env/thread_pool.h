@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/env/time.h"
+#include "core/env/worker_shares.h"
 #include "core/env/workers.h"
 #include "prod/env/event_loop.h"
 
@@ -36,6 +37,8 @@ class ThreadPool final : public env::Workers {
   ~ThreadPool() override { Stop(); }
 
   void Run(Lane lane, const char* kind, Job work, Job done) override;
+  void RunFor(Owner owner, const char* kind, Job work, Job done) override;
+  void SetPriorities(Priorities priorities) override;
   size_t threads() const override { return turns_max_; }
   bool SliceIsOver() override;
   bool Pause(absl::FunctionRef<bool()> wanted) override;
@@ -51,24 +54,33 @@ class ThreadPool final : public env::Workers {
   struct Turn;
   struct Paused;
   struct Queued {
+    Owner owner = 0;
     const char* kind = nullptr;
     Job work;
     Job done;
-    Paused* paused = nullptr;  // if set, this job has begun, and the other fields are empty
+    Paused* paused = nullptr;  // if set, this job has begun, and has no callbacks here
   };
   // Paused jobs have a lane of their own, so that a new job waits for only one of them.
   static constexpr size_t kPausedLane = kLaneCount;
-  using Lanes = std::array<std::deque<Queued>, kLaneCount + 1>;
+  // These two hold the new and the paused jobs of their priority.
+  static constexpr size_t kPreferredLane = kLaneCount + 1;
+  static constexpr size_t kDeferredLane = kLaneCount + 2;
+  using Lanes = std::array<std::deque<Queued>, kDeferredLane + 1>;
 
   static Turn& TurnOfThisThread();
   void Serve();
+  void Submit(Lane lane, Queued job);
   // Ends the thread's turn and waits for a job. Returns false once the pool stops.
   bool Take(bool had_job, Queued* job);
 
   // These require mutex_.
   bool AddThread();
   bool HasFreeTurn();
+  size_t LaneOfStatement(const Queued& job) const;
+  size_t NextLane();  // requires a queued job
   void BeginTurn(Turn& turn);
+  void EndTurn(const Turn& turn);
+  void ResumeAllQueued();
   void Resume(Paused& paused);
   void Requeue(Paused& paused);
   void WakeIfUseful();
@@ -81,6 +93,7 @@ class ThreadPool final : public env::Workers {
   Lanes lanes_;  // guarded by mutex_, as are all that follow
   size_t queued_ = 0;
   size_t next_lane_ = 0;
+  env::WorkerShares shares_;
   std::vector<const Turn*> turns_;
   std::set<Paused*> paused_;
   size_t idle_ = 0;      // threads without a job

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <latch>
 #include <string>
 #include <thread>
@@ -61,6 +62,46 @@ TEST(ThreadPoolTest, AReadDoesNotWaitForAllQueuedStatements) {
   queued.count_down();
   loop.Run();
   EXPECT_EQ(order, "rsss");
+}
+
+TEST(ThreadPoolTest, NewPrioritiesApplyToQueuedJobs) {
+  SystemClock clock;
+  EventLoop loop(&clock);
+  ThreadPool pool(&loop, 1);
+  std::latch running(1);
+  std::latch queued(1);
+  std::string order;
+  const auto block = [&] {
+    running.count_down();
+    queued.wait();
+  };
+  pool.Run(Lane::kBackground, "test.first", block, [] {});
+  running.wait();
+  for (const char job : std::string("dnp")) {
+    pool.RunFor(
+        job, "test.job", [] {},
+        [&, job] {
+          order += job;
+          if (order.size() == 3) loop.Stop();
+        });
+  }
+  pool.SetPriorities({.preferred = {'p'}, .deferred = {'d'}});
+  queued.count_down();
+  loop.Run();
+  EXPECT_EQ(order, "pnd");
+}
+
+TEST(WorkerSharesTest, PreferredStatementsGetEightTenths) {
+  env::WorkerShares shares;
+  std::array<int, env::WorkerShares::kPriorityCount> slices{};
+  for (int i = 0; i < 1000; ++i) {
+    const env::WorkerShares::Priority next = shares.Next({true, true, true}).value();
+    shares.Charge(next, ThreadPool::kSlice);
+    ++slices[next];
+  }
+  EXPECT_EQ(slices, (std::array{800, 100, 100}));
+  EXPECT_EQ(shares.Next({false, false, true}), env::WorkerShares::kDeferred);
+  EXPECT_EQ(shares.Next({false, false, false}), std::nullopt);
 }
 
 TEST(ThreadPoolTest, PausedJobsLetOthersRunAndLearnThatTheyAreNotWanted) {

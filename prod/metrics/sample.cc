@@ -70,6 +70,8 @@ void AddWork(const Sample& sample, Families* out) {
   out->Gauge("graphdb_requests_waiting_for_memory",
              "Requests that wait for room in query.memory_budget",
              static_cast<double>(sample.requests_waiting_for_memory));
+  out->Gauge("graphdb_statements_deferred", "Statements that wait for overloaded workers",
+             static_cast<double>(sample.statements_deferred));
   out->Gauge("graphdb_query_memory_bytes", "Memory that requests have reserved",
              static_cast<double>(sample.request_memory_bytes));
   out->Gauge("graphdb_query_memory_peak_bytes", "Highest reservation since the process started",

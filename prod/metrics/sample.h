@@ -33,6 +33,7 @@ struct Sample {
   uint64_t adjacency_bytes = 0;
   uint64_t requests_running = 0;
   uint64_t requests_waiting_for_memory = 0;
+  uint64_t statements_deferred = 0;
   uint64_t request_memory_bytes = 0;
   uint64_t request_memory_peak_bytes = 0;
   uint64_t memory_budget_bytes = 0;

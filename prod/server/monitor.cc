@@ -42,7 +42,8 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->adjacency_bytes = adjacency.bytes;
   const cluster::WorkStats work = node.work();
   sample->requests_running = work.running;
-  sample->requests_waiting_for_memory = work.waiting_for_memory;
+  sample->requests_waiting_for_memory = work.waiting_for_memory + work.waiting_to_run_again;
+  sample->statements_deferred = work.deferred;
   sample->request_memory_bytes = work.memory_bytes;
   sample->request_memory_peak_bytes = work.memory_bytes_peak;
   sample->memory_budget_bytes = work.memory_budget_bytes;

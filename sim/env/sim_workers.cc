@@ -1,5 +1,7 @@
 #include "sim/env/sim_workers.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/base/check.h"
@@ -17,6 +19,7 @@ constexpr int kSlicesAfterStopMax = 16;  // a job that needs more is abandoned
 
 struct SimWorkers::Running {
   Lane lane = Lane::kRead;
+  Owner owner = 0;
   Job work;
   Job done;
   std::unique_ptr<Fiber> fiber;                       // while a statement's work is under way
@@ -32,8 +35,17 @@ Duration SimWorkers::DrawDelay() {
 }
 
 void SimWorkers::Run(Lane lane, const char* kind, Job work, Job done) {
+  Submit(lane, 0, kind, std::move(work), std::move(done));
+}
+
+void SimWorkers::RunFor(Owner owner, const char* kind, Job work, Job done) {
+  Submit(Lane::kStatement, owner, kind, std::move(work), std::move(done));
+}
+
+void SimWorkers::Submit(Lane lane, Owner owner, const char* kind, Job work, Job done) {
   auto job = std::make_shared<Running>();
   job->lane = lane;
+  job->owner = owner;
   job->work = std::move(work);
   job->done = std::move(done);
   scheduler_.Complete(DrawDelay(), kind, 0, [this, job = std::move(job)]() mutable {
@@ -42,14 +54,25 @@ void SimWorkers::Run(Lane lane, const char* kind, Job work, Job done) {
   });
 }
 
+SimWorkers::RunningRef SimWorkers::TakeNext() {
+  std::array<bool, env::WorkerShares::kPriorityCount> has_job{};
+  for (const RunningRef& job : waiting_) has_job[shares_.Of(job->owner)] = true;
+  const auto priority = shares_.Next(has_job);
+  const auto next = std::ranges::find_if(
+      waiting_, [&](const RunningRef& job) { return shares_.Of(job->owner) == priority; });
+  RunningRef job = std::move(*next);
+  waiting_.erase(next);
+  return job;
+}
+
 void SimWorkers::Dispatch() {
   while (occupied_ < threads() && !waiting_.empty()) {
-    const RunningRef job = std::move(waiting_.front());
-    waiting_.pop_front();
+    const RunningRef job = TakeNext();
     if (Advance(job)) {
       scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
     } else {
       ++occupied_;
+      shares_.Charge(shares_.Of(job->owner), kSlice);
       scheduler_.Complete(kSlice, "worker.slice", 0, [this, job] { EndSlice(job); });
     }
   }

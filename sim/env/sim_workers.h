@@ -11,9 +11,11 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "core/env/random.h"
+#include "core/env/worker_shares.h"
 #include "core/env/workers.h"
 #include "sim/env/fiber.h"
 #include "sim/env/sim_scheduler.h"
@@ -29,6 +31,8 @@ class SimWorkers final : public env::Workers {
       : scheduler_(scheduler), random_(random), delay_max_(delay_max) {}
 
   void Run(Lane lane, const char* kind, Job work, Job done) override;
+  void RunFor(Owner owner, const char* kind, Job work, Job done) override;
+  void SetPriorities(Priorities priorities) override { shares_.Set(std::move(priorities)); }
   size_t threads() const override { return 1 + delay_max_.nanoseconds() % 3; }
   bool SliceIsOver() override;
   bool Pause(absl::FunctionRef<bool()> wanted) override;
@@ -45,6 +49,8 @@ class SimWorkers final : public env::Workers {
   using RunningRef = std::shared_ptr<Running>;
 
   Duration DrawDelay();
+  void Submit(Lane lane, Owner owner, const char* kind, Job work, Job done);
+  RunningRef TakeNext();  // requires a waiting job
   void Dispatch();
   // Returns true if the work has ended.
   bool Advance(const RunningRef& ref);
@@ -55,6 +61,7 @@ class SimWorkers final : public env::Workers {
   const Duration delay_max_;
   int64_t reserved_bytes_ = 0;
   std::deque<RunningRef> waiting_;  // for a thread
+  env::WorkerShares shares_;
   size_t occupied_ = 0;
   std::vector<RunningRef> long_jobs_;
   bool stopped_ = false;

@@ -60,6 +60,7 @@ MaybeViolation CheckLeaks(const cluster::WorkStats& work, const cluster::MemoryV
                            work.memory_bytes))
     return v;
   if (auto v = CheckAtMost("waiters for memory", work.running, work.waiting_for_memory)) return v;
+  if (auto v = CheckAtMost("waiters to run again", admitted, work.waiting_to_run_again)) return v;
   if (auto v = CheckAtMost("open transactions", admitted, memory.open_transactions)) return v;
   if (auto v = CheckAtMost("attempts kept alive", memory.transactions, memory.kept_alive)) return v;
   if (auto v = CheckAtMost("turns", memory.transactions, memory.turns)) return v;

@@ -239,6 +239,7 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
     QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
     hooks.csv_files = env_.csv_files;
     hooks.driving = driving_.get();
+    hooks.memory_queue = &registry_->memory_queue();
     hooks.unix_ms = env_.clock.WallUnixMilliseconds();
     hooks.began = env_.clock.Monotonic();
     if (plan.ok() && (*plan)->may_use_image() && options_.read_cache_bytes > 0) {

@@ -26,6 +26,8 @@ class MemoryBudget {
   uint64_t reserved() { return Add(0); }
   // What all reservations may add up to when one of them grows to `size`.
   uint64_t LimitFor(uint64_t size) const;
+  // The same, less a margin for the small requests that a node nearly always has.
+  uint64_t AttainableFor(uint64_t size) const;
   // Returns the new sum of all reservations.
   uint64_t Add(int64_t bytes);
   absl::Status Exceeded() const;
@@ -44,9 +46,14 @@ class Reservation {
 
   explicit Reservation(MemoryBudget& budget) : budget_(budget) {}
 
-  // Sets the size of one part. Fails with kResourceExhausted, and changes nothing, if the budget
-  // has no room.
+  // Sets the size of one part. If the budget has no room, it changes nothing and fails: with
+  // kResourceExhausted if the request is too large by itself, and otherwise with kUnavailable.
   absl::Status Hold(Part part, uint64_t bytes);
+  // Reserves several times the size that was refused, for a new execution. Requires crowded_out().
+  // Returns false if the budget has no room yet.
+  bool ReserveAhead();
+  // Gives back what ReserveAhead has reserved and no part uses.
+  void ReleaseAhead();
   // Must be called at the end. The destructor does not, because it may run after the node's.
   void ReleaseAll();
 
@@ -56,16 +63,24 @@ class Reservation {
   uint64_t peak() const { return peak_; }
   // The highest sum of all reservations that this one has brought about.
   uint64_t node_peak() const { return node_peak_; }
-  bool refused() const { return refused_; }
+  // These two describe the last attempt to grow.
+  bool refused() const { return refused_bytes_ > 0; }
+  bool crowded_out() const {
+    return refused() && refused_bytes_ <= budget_.AttainableFor(refused_bytes_);
+  }
 
  private:
+  // Returns false, and changes nothing, if the budget has no room.
+  bool Resize(uint64_t bytes);
+
   MemoryBudget& budget_;
   std::array<uint64_t, 4> parts_{};
-  uint64_t held_ = 0;  // the sum of the parts
+  uint64_t held_ = 0;   // the sum of the parts
+  uint64_t ahead_ = 0;  // the reservation does not shrink below it
   uint64_t reserved_ = 0;
   uint64_t peak_ = 0;
   uint64_t node_peak_ = 0;
-  bool refused_ = false;  // the last attempt to grow
+  uint64_t refused_bytes_ = 0;
 };
 
 }  // namespace graphdb::cluster::statement

@@ -141,10 +141,12 @@ Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::Tra
   Reservation& memory = open->holder.memory();
   (void)memory.Hold(Reservation::Part::kTransaction, 0);
   open->running_step = &statement;
+  statement.SetHolder(&open->holder);
   v1::ClientResponse response = co_await open->work.Begin(statement, shape);
   if (response.error().code() == 0) response = co_await step(open->work);
   open->work.End();
   open->running_step = nullptr;
+  statement.SetHolder(nullptr);
   (void)statement.memory().Hold(Reservation::Part::kTransaction, 0);
   const absl::Status held = memory.Hold(Reservation::Part::kTransaction, open->work.MemoryBytes());
   if (response.error().code() == 0 && !held.ok()) response = ResponseOf(held);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <memory>
 #include <utility>
 
 namespace graphdb::cluster::statement {
@@ -12,19 +13,25 @@ namespace {
 constexpr size_t kJobsPerThread = 2;
 
 struct TaskQueue {
-  const Statement& statement;
+  Statement& statement;
   std::deque<cypher::ParallelTask*> waiting;
   absl::Status status;
 };
 
-Task<bool> Serve(env::Workers& workers, TaskQueue& queue) {
+Task<bool> Serve(TaskQueue& queue) {
   while (queue.status.ok() && !queue.waiting.empty()) {
     cypher::ParallelTask* const task = queue.waiting.front();
     queue.waiting.pop_front();
-    Completion<bool> step = env::OnWorker(&workers, env::Workers::Lane::kStatement,
-                                          "statement.task", [task] { return task->Step(); });
-    // The tasks take turns, so that they end at about the same time.
-    if (!co_await step) queue.waiting.push_back(task);
+    const auto is_done = std::make_shared<bool>(false);
+    Completion<bool> step;
+    queue.statement.RunJob(
+        "statement.task", [task, is_done] { *is_done = task->Step(); },
+        [step, is_done]() mutable { step.Resolve(*is_done); });
+    if (!co_await step) {
+      queue.statement.NoteHeavy();
+      // The tasks take turns, so that they end at about the same time.
+      queue.waiting.push_back(task);
+    }
     queue.status.Update(task->AfterStep());
     queue.status.Update(queue.statement.stopped());
   }
@@ -33,12 +40,12 @@ Task<bool> Serve(env::Workers& workers, TaskQueue& queue) {
 
 }  // namespace
 
-Task<absl::Status> RunTasks(env::Workers& workers, const Statement& statement,
-                            std::vector<cypher::ParallelTask*> tasks) {
+Task<absl::Status> RunTasks(Statement& statement, std::vector<cypher::ParallelTask*> tasks) {
   TaskQueue queue{statement, {tasks.begin(), tasks.end()}, statement.stopped()};
-  std::vector<Completion<bool>> ends(std::min(tasks.size(), kJobsPerThread * workers.threads()));
+  const size_t jobs_max = kJobsPerThread * statement.workers()->threads();
+  std::vector<Completion<bool>> ends(std::min(tasks.size(), jobs_max));
   for (const Completion<bool>& end : ends) {
-    Spawn(Serve(workers, queue), [ended = end](bool) mutable { ended.Resolve(true); });
+    Spawn(Serve(queue), [ended = end](bool) mutable { ended.Resolve(true); });
   }
   for (Completion<bool>& end : ends) co_await end;
   co_return queue.status;

@@ -9,12 +9,10 @@
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/api/query.h"
 #include "core/env/task.h"
-#include "core/env/workers.h"
 
 namespace graphdb::cluster::statement {
 
 // As cypher::ExecuteOptions::run_parallel.
-Task<absl::Status> RunTasks(env::Workers& workers, const Statement& statement,
-                            std::vector<cypher::ParallelTask*> tasks);
+Task<absl::Status> RunTasks(Statement& statement, std::vector<cypher::ParallelTask*> tasks);
 
 }  // namespace graphdb::cluster::statement

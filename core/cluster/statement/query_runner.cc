@@ -17,6 +17,7 @@
 #include "core/cluster/statement/deferred_reads.h"
 #include "core/cluster/statement/driving_reads.h"
 #include "core/cluster/statement/later_snapshots.h"
+#include "core/cluster/statement/memory_queue.h"
 #include "core/cluster/statement/notifications.h"
 #include "core/cluster/statement/parallel_tasks.h"
 #include "core/cluster/statement/result_stream.h"
@@ -116,6 +117,8 @@ class QueryRun {
   Task<absl::Status> TakeParameters(v1::QueryRequest* query);
   // One attempt. Returns what is stored with the commit.
   txn::AsyncOr<std::string> Attempt(txn::GraphTransaction& transaction);
+  // Begins again as long as it fails only because other requests hold the memory.
+  txn::AsyncOr<std::string> ExecuteInTurn(txn::GraphTransaction& transaction);
   // Both may end on a worker. `choice` is null if the statement cannot use an image.
   txn::AsyncOr<std::string> ChooseAndExecute(txn::GraphTransaction& transaction);
   txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction,
@@ -207,6 +210,7 @@ absl::Status QueryRun::GiveWay(cypher::ParallelTask* task) {
   GRAPHDB_COVER("statement.paused_in_expression");
   absl::Status status;
   const auto wanted = [&] {
+    statement_.NoteHeavy();
     if (!GRAPHDB_MUTANT("rule-W1.expression-sees-stop")) status = statement_.stopped();
     if (status.ok()) status = NoticeDiscard();
     if (status.ok() && task != nullptr) status = task->AfterStep();
@@ -272,7 +276,7 @@ cypher::ExecuteOptions QueryRun::Options() {
 
 Task<absl::Status> QueryRun::RunTasks(std::vector<cypher::ParallelTask*> tasks) {
   co_await statement_.ToLoop();
-  co_return co_await statement::RunTasks(*statement_.workers(), statement_, std::move(tasks));
+  co_return co_await statement::RunTasks(statement_, std::move(tasks));
 }
 
 bool QueryRun::MayDefer(const txn::GraphTransaction& transaction) const {
@@ -376,6 +380,27 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
                                                                : std::string();
 }
 
+txn::AsyncOr<std::string> QueryRun::ExecuteInTurn(txn::GraphTransaction& transaction) {
+  statement::Reservation& memory = statement_.memory();
+  while (true) {
+    absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
+    co_await statement_.ToLoop();
+    memory.ReleaseAhead();
+    (void)memory.Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
+    if (!absl::IsUnavailable(stored.status()) || !memory.crowded_out()) co_return stored;
+    const bool has_written = plan_->is_write() && transaction.has_writes() &&
+                             !GRAPHDB_MUTANT("rule-W4.repeats-no-write");
+    if (has_written || results_.sent_any() || plan_->has_inner_transactions() ||
+        plan_->is_system() || hooks_.memory_queue == nullptr ||
+        GRAPHDB_MUTANT("rule-W4.runs-again")) {
+      co_return stored;
+    }
+    results_.Restart({});
+    (void)memory.Hold(statement::Reservation::Part::kResults, 0);
+    if (!co_await hooks_.memory_queue->AwaitRoom(statement_)) co_return stored;
+  }
+}
+
 txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) {
   GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
   if (results_.sent_any()) {
@@ -385,12 +410,10 @@ txn::AsyncOr<std::string> QueryRun::Attempt(txn::GraphTransaction& transaction) 
   }
   manager_->client().BeginReads(transaction.start_ts(), &statement_.stopped());
   if (batches_.has_value()) hooks_.driving->Keep(transaction.start_ts());
-  absl::StatusOr<std::string> stored = co_await ChooseAndExecute(transaction);
-  co_await statement_.ToLoop();
+  absl::StatusOr<std::string> stored = co_await ExecuteInTurn(transaction);
   snapshots_.Close(*manager_, statement_);
   if (batches_.has_value()) hooks_.driving->Forget(transaction.start_ts());
   manager_->client().EndReads(transaction.start_ts(), &statement_.stopped());
-  (void)statement_.memory().Hold(statement::Reservation::Part::kOperators, 0);  // it shrinks
   last_error_ = stored.status();
   (void)statement_.Unread();  // nothing is committed for a client that has gone
   GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());

@@ -29,7 +29,8 @@ namespace graphdb::cluster {
 
 namespace statement {
 class DrivingReads;
-}
+class MemoryQueue;
+}  // namespace statement
 
 struct QueryHooks {
   Random random;  // of rand()
@@ -49,6 +50,7 @@ struct QueryHooks {
   std::shared_ptr<const graph::Catalog> catalog = nullptr;  // for the statements of procedures
   Instant began = {};                                       // the monotonic time at `unix_ms`
   std::optional<int64_t> transaction_unix_ms = {};          // when `open` began
+  statement::MemoryQueue* memory_queue = nullptr;           // null: it does not wait for memory
 };
 
 // The plan of the request's text, or why there is none.

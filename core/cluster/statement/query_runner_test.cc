@@ -60,6 +60,10 @@ class TimedWorkers final : public env::Workers {
       done();
     });
   }
+  void RunFor(Owner, const char* kind, Job work, Job done) override {
+    Run(Lane::kStatement, kind, std::move(work), std::move(done));
+  }
+  void SetPriorities(Priorities) override {}
   size_t threads() const override { return 2; }
   bool SliceIsOver() override { return true; }
   bool Pause(absl::FunctionRef<bool()> wanted) override { return wanted(); }
@@ -302,6 +306,60 @@ TEST_F(StatementTest, ARequestWaitsForRoomInTheBudget) {
   Run(200);
   EXPECT_EQ(patient.Rows(), 1u);
   ExpectIdle();
+}
+
+// It holds 16 times its parameter during several jobs.
+constexpr char kHoldsMemory[] =
+    "UNWIND range(1, 16) AS i WITH collect(toString(i) + $text) AS held "
+    "UNWIND range(1, 30000) AS x RETURN sum(size(held))";
+
+TEST_F(StatementTest, StatementsThatFitAloneTakeTurns) {
+  options_.memory_budget_bytes = 8u << 20;
+  for (int i = 0; i < 6; ++i) Ask(WithText(Query(kHoldsMemory), std::string(80'000, 'x')));
+  EXPECT_GT(gateway().work().waiting_to_run_again + gateway().work().waiting_for_memory, 0u);
+  Run(4000);
+  for (const Client& client : clients_) {
+    ASSERT_EQ(client.Rows(), 1u) << client.error().message();
+    EXPECT_EQ(client.responses[0].rows().rows(0).values(0).int_value(), 16 * 30000);
+  }
+  EXPECT_LE(gateway().work().memory_bytes_peak, options_.memory_budget_bytes);
+  ExpectIdle();
+}
+
+TEST_F(StatementTest, MemoryThatIsNotFreedGivesATransientError) {
+  options_.memory_budget_bytes = 8u << 20;
+  Client& hoarder = Ask(WithText(Query(kManyRows), std::string(650'000, 'x')), /*reads=*/false);
+  const Client& crowded = Ask(WithText(Query(kHoldsMemory), std::string(120'000, 'x')));
+  Run(4000);
+  EXPECT_EQ(Show().statements(1).status(), "Waiting for memory");
+  Run(2000);
+  EXPECT_EQ(crowded.error().reason(), v1::UNAVAILABLE_SHARD) << crowded.error().message();
+  EXPECT_EQ(crowded.error().error_type(), "MemoryInUse");
+  hoarder.gone = true;
+  Run(200);
+  ExpectIdle();
+}
+
+TEST(OverloadControlTest, PrefersThoseThatCanStillEndInTime) {
+  const auto at = [](int64_t ms) { return Instant() + Duration::Milliseconds(ms); };
+  const auto ending = [&](uint64_t owner, int64_t ms, int64_t timeout_ms = 1000) {
+    return statement::OverloadControl::Heavy{
+        owner, {at(ms), Duration::Milliseconds(timeout_ms)}, /*jobs=*/1};
+  };
+  statement::OverloadControl control;
+  const env::Workers::Priorities equal;
+  EXPECT_EQ(control.Choose({ending(1, 100), ending(2, 100)}, 1, at(0)), equal);
+  EXPECT_EQ(control.Choose({ending(1, 800), ending(2, 900), ending(3, 990)}, 1, at(0)), equal);
+  env::Workers::Priorities chosen = control.Choose(
+      {ending(1, 100), ending(2, 400), ending(3, 500), ending(4, 900), ending(5, 30'000, 60'000)},
+      1, at(0));
+  EXPECT_THAT(chosen.preferred, ElementsAre(2, 3));
+  EXPECT_THAT(chosen.deferred, ElementsAre(1, 4, 5));
+
+  // A statement that took 400 ms shows that 450 ms are too few.
+  EXPECT_TRUE(control.NoteEnd(2, ending(2, 400).limit, at(400)));
+  chosen = control.Choose({ending(3, 500), ending(4, 850), ending(6, 1100)}, 1, at(400));
+  EXPECT_THAT(chosen.preferred, ElementsAre(3, 6));
 }
 
 TEST_F(StatementTest, AStoppedWriteEndsAndDoesNotCommit) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/api/client_call.h"
 
@@ -38,6 +39,7 @@ std::string StatusOf(const Statement& statement) {
     case Statement::Phase::kRunning:
       break;
   }
+  if (statement.is_deferred() && statement.jobs() > 0) return "Waiting for a worker";
   return commits ? "Committing" : "Running";
 }
 
@@ -49,11 +51,12 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
     : options_(options),
       env_(env),
       budget_(options.memory_budget_bytes, env.workers),
+      memory_queue_(env.clock),
       last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
+  client.number = ++last_number_;
   const auto entry = std::make_shared<Entry>(env_, budget_, options_, std::move(client));
-  entry->number = ++last_number_;
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();
   entry->text = entry->is_begin ? "BEGIN" : Shortened(request.query().text());
@@ -63,7 +66,7 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   entry->request_bytes = request.ByteSizeLong() * kMemoryPerRequestByte;
   entry->request = std::move(request);
   entry->run = std::move(run);
-  entries_.emplace_hint(entries_.end(), entry->number, entry);
+  entries_.emplace_hint(entries_.end(), entry->statement.number(), entry);
   ArmSweep();
   if (TryToAdmit(entry)) return;
   entry->statement.SetPhase(Statement::Phase::kWaitingForMemory);
@@ -82,6 +85,7 @@ void Registry::ArmTimeout(const EntryRef& entry, const v1::ClientRequest& reques
   entry->timeout_ms = entry->default_timeout ? default_ms : std::min(request.timeout_ms(), most_ms);
   const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
   statement.control()->deadline = entry->started + timeout;
+  statement.SetTimeout(timeout);
   if (per_batch) statement.LimitStalls(timeout);
   entry->timer =
       env_.scheduler.After(timeout, "client.timeout", [this, entry] { OnTimeout(entry); });
@@ -98,15 +102,17 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
   if (!held.ok()) {
     const uint64_t needed = entry->request_bytes + Reservation::kStepBytes;
     if (needed <= budget_.LimitFor(needed)) return false;
+    const absl::Status refusal = budget_.Exceeded();
     Finish(entry,
-           ErrorResponse(held.code(), statement.may_commit() ? v1::OUTCOME_UNKNOWN : v1::LIMIT,
-                         std::string(held.message())));
+           ErrorResponse(refusal.code(), statement.may_commit() ? v1::OUTCOME_UNKNOWN : v1::LIMIT,
+                         std::string(refusal.message())));
     return true;
   }
   statement.SetPhase(Statement::Phase::kRunning);
   Spawn(entry->run(statement, std::move(entry->request)),
         [this, entry](v1::ClientResponse response) {
           Finish(entry, std::move(response));
+          memory_queue_.Advance();
           AdmitWaiting();
         });
   return true;
@@ -143,15 +149,45 @@ void Registry::OnTimeout(const EntryRef& entry) {
 void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
   Statement& statement = entry->statement;
   env_.scheduler.Cancel(entry->timer);
-  entries_.erase(entry->number);
+  entries_.erase(entry->statement.number());
   Reservation& memory = statement.memory();
   if (!GRAPHDB_MUTANT("query.releases-memory")) memory.ReleaseAll();
   totals_.memory_bytes_peak = std::max(totals_.memory_bytes_peak, memory.node_peak());
   if (statement.has_spilled()) ++totals_.spilled_total;
   if (memory.refused()) ++totals_.memory_refusals_total;
   if (statement.outcome().has_value()) ++totals_.stopped_total;
+  if (response.error().reason() == v1::UNAVAILABLE_SHARD && memory.crowded_out()) {
+    response.mutable_error()->set_error_type("MemoryInUse");
+  }
   statement.Answer(std::move(response));
   LogIfSlow(*entry);
+  if (overload_.NoteEnd(statement.number(), entry->limit, env_.clock.Monotonic())) Prioritize();
+}
+
+// A stopped statement keeps the normal priority, so that it soon ends and frees its memory.
+void Registry::Prioritize() {
+  if (env_.workers == nullptr || GRAPHDB_MUTANT("rule-W3.prefers-a-few")) return;
+  const Instant now = env_.clock.Monotonic();
+  std::vector<OverloadControl::Heavy> heavy;
+  for (const auto& [number, entry] : entries_) {
+    const Statement& statement = entry->statement;
+    if (!statement.is_heavy()) continue;
+    if (statement.stopped().ok()) {
+      entry->limit = statement.time_limit();
+      heavy.push_back({number, entry->limit, statement.jobs()});
+    } else {
+      (void)overload_.NoteEnd(number, entry->limit, now);
+    }
+  }
+  env::Workers::Priorities chosen =
+      overload_.Choose(std::move(heavy), env_.workers->threads(), now);
+  if (chosen == priorities_) return;
+  GRAPHDB_COVER("statement.overload");
+  priorities_ = std::move(chosen);
+  for (const auto& [number, entry] : entries_) {
+    entry->statement.SetDeferred(std::ranges::binary_search(priorities_.deferred, number));
+  }
+  env_.workers->SetPriorities(priorities_);
 }
 
 // An error's message may quote a parameter, so the line has only its reason.
@@ -182,6 +218,8 @@ void Registry::Sweep() {
   running.reserve(entries_.size());
   for (const auto& [number, entry] : entries_) running.push_back(entry);
   for (const EntryRef& entry : running) (void)entry->statement.Unread();
+  Prioritize();
+  memory_queue_.Advance();
   // Here a request may overtake one that is too large for now, and stopped ones leave.
   admitting_ = true;
   for (const EntryRef& entry : std::exchange(waiting_, {})) {
@@ -192,7 +230,8 @@ void Registry::Sweep() {
 }
 
 std::string Registry::IdOf(const Entry& entry) const {
-  return absl::StrCat(IdPrefix(options_.peers[options_.self.value()].name), entry.number);
+  return absl::StrCat(IdPrefix(options_.peers[options_.self.value()].name),
+                      entry.statement.number());
 }
 
 v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
@@ -245,6 +284,8 @@ WorkStats Registry::Stats() {
   WorkStats stats = totals_;
   stats.running = entries_.size();
   stats.waiting_for_memory = waiting_.size();
+  stats.waiting_to_run_again = memory_queue_.size();
+  stats.deferred = priorities_.deferred.size();
   stats.memory_bytes = budget_.reserved();
   stats.memory_bytes_peak = std::max(stats.memory_bytes_peak, stats.memory_bytes);
   stats.memory_budget_bytes = budget_.bytes();

@@ -1,5 +1,6 @@
-// Registry: the requests that are running on a node. It admits them to the memory budget, stops
-// them when their time is over or their client has gone, lists them, and logs the slow ones.
+// Registry: the requests that are running on a node. It admits them to the memory budget, sets
+// their priorities on the workers, stops them when their time is over or their client has gone,
+// lists them, and logs the slow ones.
 //
 // Deterministic thread only.
 #pragma once
@@ -14,6 +15,8 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/statement/memory_budget.h"
+#include "core/cluster/statement/memory_queue.h"
+#include "core/cluster/statement/overload_control.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/env/env.h"
@@ -42,6 +45,7 @@ class Registry {
   // A request counts until its work has ended, even if its client has been answered.
   size_t running() const { return entries_.size(); }
   WorkStats Stats();
+  MemoryQueue& memory_queue() { return memory_queue_; }
 
  private:
   struct Entry {
@@ -49,7 +53,6 @@ class Registry {
         : statement(env, budget, options, std::move(client)) {}
 
     Statement statement;
-    uint64_t number = 0;
     bool is_query = false;
     bool is_begin = false;
     std::string text;  // shortened
@@ -57,6 +60,7 @@ class Registry {
     env::TimerId timer = env::kNoTimer;
     uint32_t timeout_ms = 0;
     bool default_timeout = false;
+    TimeLimit limit;  // as of the last choice of priorities
     // Until it is admitted.
     v1::ClientRequest request;
     uint64_t request_bytes = 0;
@@ -71,6 +75,7 @@ class Registry {
   void OnTimeout(const EntryRef& entry);
   void Finish(const EntryRef& entry, v1::ClientResponse response);
   void LogIfSlow(Entry& entry);
+  void Prioritize();
   void ArmSweep();
   void Sweep();
   std::string IdOf(const Entry& entry) const;
@@ -81,6 +86,9 @@ class Registry {
   MemoryBudget budget_;
   std::map<uint64_t, EntryRef> entries_;  // by number
   std::deque<EntryRef> waiting_;
+  MemoryQueue memory_queue_;
+  OverloadControl overload_;
+  env::Workers::Priorities priorities_;  // that the workers have
   uint64_t last_number_;
   bool sweep_armed_ = false;
   bool admitting_ = false;

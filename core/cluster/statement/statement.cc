@@ -15,6 +15,7 @@ namespace graphdb::cluster::statement {
 namespace {
 
 constexpr Duration kProgressReportPeriod = Duration::Seconds(1);
+constexpr Duration kHeavyWork = Duration::Milliseconds(5);
 
 }  // namespace
 
@@ -33,13 +34,41 @@ void Statement::Move(std::coroutine_handle<> coroutine) {
   GRAPHDB_COVER("statement.moved_to_worker");
   memory_bytes_on_loop_ = memory_.bytes();
   on_worker_ = true;
-  env_.workers->Run(
-      env::Workers::Lane::kStatement, "statement.slice", [coroutine] { coroutine.resume(); },
+  RunJob(
+      "statement.slice",
+      [this, coroutine] {
+        const Instant began = env_.clock.Monotonic();
+        coroutine.resume();
+        worked_ = worked_ + (env_.clock.Monotonic() - began);
+      },
       [this] {
         GRAPHDB_CHECK(returning_ != nullptr) << "a statement on a worker waited for something else";
         on_worker_ = false;
+        if (worked_ >= kHeavyWork) NoteHeavy();
         std::exchange(returning_, nullptr).resume();
       });
+}
+
+void Statement::RunJob(const char* kind, env::Workers::Job work, env::Workers::Job done) {
+  ++jobs_;
+  env_.workers->RunFor(number(), kind, std::move(work), [this, done = std::move(done)]() mutable {
+    --jobs_;
+    done();
+  });
+}
+
+void Statement::SetDeferred(bool deferred) {
+  is_deferred_ = deferred;
+  was_deferred_ |= deferred;
+  if (holder_ != nullptr) holder_->was_deferred_ |= deferred;
+}
+
+TimeLimit Statement::time_limit() const {
+  GRAPHDB_CHECK(control_->deadline.has_value());
+  const TimeLimit own{*control_->deadline + WaitedForClient(), timeout_};
+  if (holder_ == nullptr) return own;
+  const TimeLimit of_holder = holder_->time_limit();
+  return of_holder.deadline < own.deadline ? of_holder : own;
 }
 
 absl::StatusOr<std::unique_ptr<env::Sorter>> Statement::NewSorter(size_t memory_bytes) {
@@ -149,6 +178,7 @@ void Statement::TimeOut(uint32_t timeout_ms) {
                     contention.conflicts == 1 ? " conflict" : " conflicts",
                     " with other transactions");
   }
+  if (was_deferred_) absl::StrAppend(&what, ", having waited for the node's overloaded workers");
   if (!obstacle_.ok()) absl::StrAppend(&what, " (", obstacle_.message(), ")");
   Stop(absl::StatusCode::kDeadlineExceeded, v1::TIMED_OUT, what);
 }

@@ -21,8 +21,10 @@
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/statement/memory_budget.h"
+#include "core/cluster/statement/overload_control.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
+#include "core/env/workers.h"
 #include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::statement {
@@ -39,6 +41,7 @@ class Statement {
     std::string user = {};
     bool in_batches = false;  // the statement commits transactions of its own
     bool wants_progress = false;
+    uint64_t number = 0;  // rises with each request of the node
   };
 
   class Hop {
@@ -69,6 +72,23 @@ class Statement {
   const std::string& user() const { return client_.user; }
 
   const NodeOptions& options() const { return options_; }
+
+  uint64_t number() const { return client_.number; }
+
+  // Runs a job of the statement on a worker.
+  void RunJob(const char* kind, env::Workers::Job work, env::Workers::Job done);
+  size_t jobs() const { return jobs_; }
+  // Whether it has used up a time slice of a worker.
+  bool is_heavy() const { return is_heavy_; }
+  void NoteHeavy() { is_heavy_ = true; }
+  bool is_deferred() const { return is_deferred_; }
+  void SetDeferred(bool deferred);
+
+  void SetTimeout(Duration timeout) { timeout_ = timeout; }
+  // While it is a step of an open transaction, `holder` is that transaction's request.
+  void SetHolder(Statement* holder) { holder_ = holder; }
+  // Its own or that of its holder, whichever ends first. Requires SetTimeout and a deadline.
+  TimeLimit time_limit() const;
 
   // These two are as in cypher::SpillSpace.
   absl::StatusOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes);
@@ -151,6 +171,14 @@ class Statement {
   bool on_worker_ = false;             // written on the loop only
   std::coroutine_handle<> returning_;  // set by the worker, resumed on the loop
   uint64_t memory_bytes_on_loop_ = 0;
+  Duration worked_;  // on workers; own thread
+  size_t jobs_ = 0;
+  bool is_heavy_ = false;
+  bool is_deferred_ = false;
+  bool was_deferred_ = false;  // it or one of its steps
+
+  Duration timeout_;
+  Statement* holder_ = nullptr;
 
   Phase phase_ = Phase::kRunning;
   Instant waiting_since_;

@@ -1,6 +1,6 @@
 // What a gateway does with the statements that it runs: open transactions and unread results that
 // outlast their timeouts, SHOW TRANSACTIONS, TERMINATE TRANSACTION, expressions that never end,
-// the memory budget, and the counters that the server exports.
+// overload, the memory budget, and the counters that the server exports.
 #include <memory>
 #include <optional>
 #include <string>
@@ -74,6 +74,7 @@ class StatementsDrill {
     EndATransaction();
     if (small_budget) {
       ExceedTheBudget();
+      CrowdTheBudget();
     } else {
       EndATransaction();
       StallAReader();
@@ -82,6 +83,7 @@ class StatementsDrill {
     if (!small_budget && console_.rng().Chance(1, 2)) {
       TimeOutAnExpression();
       OccupyTheWorkers();
+      if (console_.rng().Chance(1, 2)) OverloadTheWorkers();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -322,6 +324,52 @@ class StatementsDrill {
       console_.ExpectError(console_.Await(stream->last), v1::TIMED_OUT, "lost its client");
     }
     ExpectIdleWorkers("its client has gone");
+  }
+
+  // With equal shares, each would get less than half of the time that it needs.
+  void OverloadTheWorkers() {
+    const SimWorkers* const workers = world_.workers(gateway_);
+    if (!console_.ok() || workers == nullptr) return;
+    console_.Note("overload the workers");
+    v1::ClientRequest request = CypherCommand(kShortOnAWorker);
+    request.set_timeout_ms(700);
+    std::vector<StreamRef> streams(64 * workers->threads());
+    for (StreamRef& stream : streams) stream = Open(request, 0);
+    size_t answers = 0;
+    for (const StreamRef& stream : streams) {
+      const CallResult result = console_.Await(stream->last);
+      if (!Succeeded(result)) console_.ExpectError(result, v1::TIMED_OUT, "timed out after 700 ms");
+      answers += Succeeded(result) ? 1 : 0;
+    }
+    console_.Expect(answers >= 3 * streams.size() / 64,
+                    absl::StrCat("overloaded workers answered ", answers, " statements"),
+                    {.nodes = {gateway_}});
+    ExpectIdleWorkers("its timeout");
+  }
+
+  // Each statement fits the budget alone, and keeps its list while it is on a worker.
+  void CrowdTheBudget() {
+    console_.Note("let statements compete for the memory budget");
+    const std::string read =
+        absl::StrCat("UNWIND range(1, 60) AS k WITH collect(toString(k) + $padding) AS held ",
+                     kShortOnAWorker, " + size(held)");
+    const std::string mark = absl::StrCat("(d:Drill {mark: ", console_.rng().Below(1u << 30), "})");
+    std::vector<StreamRef> readers(6);
+    for (StreamRef& stream : readers) stream = Open(Padded(CypherCommand(read), 4096), 0);
+    const StreamRef writer =
+        Open(Padded(CypherCommand(absl::StrCat("CREATE ", mark, " WITH d ", read)), 4096), 0);
+    for (const StreamRef& stream : readers) {
+      const CallResult result = console_.Await(stream->last);
+      console_.ExpectAnswer(Succeeded(result) && stream->rows == 1,
+                            "a statement that fits the budget failed beside others", result);
+    }
+    const CallResult written = console_.Await(writer->last);
+    if (!Succeeded(written)) console_.ExpectError(written, v1::UNAVAILABLE_SHARD, "memory_budget");
+    const CallResult found =
+        console_.Settle(CypherCommand(absl::StrCat("MATCH ", mark, " RETURN 1")));
+    console_.ExpectAnswer(found.response.rows().rows_size() == (Succeeded(written) ? 1 : 0),
+                          "a write that waited for memory has another effect than was reported",
+                          found);
   }
 
   void ExceedTheBudget() {
