@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
+#include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "prod/env/os_random.h"
 
@@ -24,6 +25,20 @@ namespace {
 
 constexpr char kHeader[] = "graphdb folder";
 constexpr size_t kMarkerBytesMax = 4096;
+
+std::string ChecksumLineFor(absl::string_view rest) {
+  return absl::StrFormat("checksum %08x\n", Crc32c(rest));
+}
+
+// The line precedes what it covers, so that a lost end is noticed. Older programs write none.
+bool MatchesItsChecksum(absl::string_view marker) {
+  const size_t line = marker.find("\nchecksum");
+  if (line == absl::string_view::npos) return true;
+  marker.remove_prefix(line + 1);
+  const size_t line_bytes = ChecksumLineFor("").size();
+  return marker.size() >= line_bytes &&
+         marker.substr(0, line_bytes) == ChecksumLineFor(marker.substr(line_bytes));
+}
 
 std::string Reason() { return std::strerror(errno); }
 
@@ -180,14 +195,14 @@ absl::Status Settle(const Folders& in) {
 }  // namespace
 
 std::string EncodeMarker(const FolderMarker& marker) {
-  std::string text = absl::StrCat(kHeader, "\nformat ", marker.format, "\nkind ", marker.kind,
-                                  "\nnode ", marker.node, "\npair ", marker.pair, "\n");
+  std::string text =
+      absl::StrCat("kind ", marker.kind, "\nnode ", marker.node, "\npair ", marker.pair, "\n");
   if (!marker.restore.empty()) absl::StrAppend(&text, "restore ", marker.restore, "\n");
   if (marker.incremental) absl::StrAppend(&text, "incremental yes\n");
   if (!marker.source.empty()) {
     absl::StrAppend(&text, "source ", marker.source, "\nthrough ", marker.through, "\n");
   }
-  return text;
+  return absl::StrCat(kHeader, "\nformat ", marker.format, "\n", ChecksumLineFor(text), text);
 }
 
 absl::StatusOr<FolderMarker> DecodeMarker(absl::string_view text, const std::string& file) {
@@ -218,7 +233,8 @@ absl::StatusOr<FolderMarker> DecodeMarker(absl::string_view text, const std::str
   marker.source = fields["source"];
   const bool numbers =
       marker.source.empty() || absl::SimpleAtoi(fields["through"], &marker.through);
-  if (!numbers || text.back() != '\n' || (marker.kind != "data" && marker.kind != "log")) {
+  if (!numbers || !MatchesItsChecksum(text) || text.back() != '\n' ||
+      (marker.kind != "data" && marker.kind != "log")) {
     return absl::DataLossError(absl::StrCat(file, ": damaged"));
   }
   return marker;

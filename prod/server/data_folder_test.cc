@@ -41,9 +41,9 @@ class DataFolderTest : public ::testing::Test {
 
 TEST_F(DataFolderTest, TheMarkerHasItsDocumentedForm) {
   EXPECT_EQ(EncodeMarker({1, "data", "node1", "00ff"}),
-            "graphdb folder\nformat 1\nkind data\nnode node1\npair 00ff\n");
+            "graphdb folder\nformat 1\nchecksum b972910f\nkind data\nnode node1\npair 00ff\n");
   EXPECT_EQ(EncodeMarker({1, "data", "", "", "ab12"}),
-            "graphdb folder\nformat 1\nkind data\nnode \npair \nrestore ab12\n");
+            "graphdb folder\nformat 1\nchecksum 976d3564\nkind data\nnode \npair \nrestore ab12\n");
   for (const FolderMarker& marker :
        {FolderMarker{1, "log", "node1", "00ff"}, FolderMarker{1, "data", "", "", "ab12"}}) {
     EXPECT_EQ(*DecodeMarker(EncodeMarker(marker), "f"), marker);
@@ -53,6 +53,17 @@ TEST_F(DataFolderTest, TheMarkerHasItsDocumentedForm) {
             absl::StatusCode::kDataLoss);
   EXPECT_EQ(DecodeMarker("graphdb folder\nformat 1\nkind da", "f").status().code(),
             absl::StatusCode::kDataLoss);
+}
+
+TEST_F(DataFolderTest, NoChangedBitOrLostEndMakesAnotherMarker) {
+  const FolderMarker marker{1, "data", "", "", "ab12", true, "cc", 1234};
+  const std::string text = EncodeMarker(marker);
+  for (size_t bit = 0; bit < 8 * text.size(); ++bit) {
+    std::string changed = text;
+    changed[bit / 8] = static_cast<char>(changed[bit / 8] ^ (1 << bit % 8));
+    EXPECT_EQ(DecodeMarker(changed, "f").value_or(marker), marker) << changed;
+    EXPECT_FALSE(DecodeMarker(text.substr(0, bit / 8), "f").ok()) << bit / 8;
+  }
 }
 
 // A folder can be opened like a file, but every read of it fails.
@@ -127,7 +138,8 @@ TEST_F(DataFolderTest, AStartThatWasCutOffGoesOn) {
 
 TEST_F(DataFolderTest, ARestoredFolderIsAdoptedOnce) {
   const std::string text =
-      "graphdb folder\nformat 1\nkind data\nnode \npair \nsource cc\nthrough 9\n";
+      "graphdb folder\nformat 1\nchecksum 1d24e87f\n"
+      "kind data\nnode \npair \nsource cc\nthrough 9\n";
   EXPECT_EQ(EncodeMarker({kFolderFormat, "data", "", "", "", false, "cc", 9}), text);
   Write("/data/GRAPHDB-FOLDER", text);
   Write("/data/engine/x", "1");

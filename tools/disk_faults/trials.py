@@ -58,9 +58,6 @@ class Trial:
             raise Failure("there is no file of this kind")
         path = self.damage.random.choice(sorted(paths))
         self.names = (path.name,)
-        if path.name == "GRAPHDB-FOLDER":
-            # It has no checksum, so a changed value is reported as a folder that does not fit.
-            self.names += (f"{path.parent} ", f"{path.parent}:", f"{path.parent},")
         self.damage.apply(path)
 
 
