@@ -142,9 +142,26 @@ absl::Status CheckManifest(const Contents& contents) {
   return CheckFiles(*files, contents.members);
 }
 
+absl::Status CheckUnpacked(const Contents& contents, const std::string& folder) {
+  for (const auto& [name, member] : contents.members) {
+    if (!IsUnpacked(name)) continue;
+    std::ifstream file(absl::StrCat(folder, "/", name), std::ios::binary);
+    Sha256 hash;
+    std::string buffer(Input::kBufferBytes, '\0');
+    while (file.read(buffer.data(), Input::kBufferBytes).gcount() > 0) {
+      hash.Update({buffer.data(), static_cast<size_t>(file.gcount())});
+    }
+    if (hash.Finish().ToHex() == member.sha256) continue;
+    return absl::UnavailableError(
+        absl::StrCat("the temporary file ", folder, "/", name, " is damaged; check the disk"));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
-absl::Status UnpackBackup(const std::string& archive_file, const std::string& folder) {
+absl::Status UnpackBackup(const std::string& archive_file, const std::string& folder,
+                          absl::FunctionRef<absl::Status()> load) {
   std::error_code error;
   std::filesystem::create_directories(folder + "/wal", error);
   if (error) return ScratchError(folder, error.message());
@@ -154,7 +171,10 @@ absl::Status UnpackBackup(const std::string& archive_file, const std::string& fo
         "the file is a tar archive without manifest.json, so it is not a complete Milestone 2 "
         "backup; extract the snapshot or data folder from it first");
   }
-  return At(kManifestName, CheckManifest(contents));
+  GRAPHDB_RETURN_IF_ERROR(At(kManifestName, CheckManifest(contents)));
+  absl::Status loaded = load();
+  GRAPHDB_RETURN_IF_ERROR(CheckUnpacked(contents, folder));
+  return loaded;
 }
 
 }  // namespace graphdb::milestone2

@@ -12,6 +12,7 @@
 
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 
 namespace graphdb::milestone2 {
@@ -22,7 +23,9 @@ inline constexpr char kMmapSnapshotName[] = "snapshot.mmap";
 inline constexpr char kLogName[] = "wal/wal.log";
 inline constexpr char kSnappyLogName[] = "wal/wal_compressed.log";
 
-// Creates `folder` as a data folder. kDataLoss for a damaged archive.
-absl::Status UnpackBackup(const std::string& archive_file, const std::string& folder);
+// Creates `folder` as a data folder, and calls `load`, which reads it. kDataLoss for a damaged
+// archive. It also fails if the unpacked files then differ from those in the archive.
+absl::Status UnpackBackup(const std::string& archive_file, const std::string& folder,
+                          absl::FunctionRef<absl::Status()> load);
 
 }  // namespace graphdb::milestone2

@@ -97,8 +97,8 @@ absl::Status LoadSource(const std::string& path, const Key& key, const ScratchFo
   GRAPHDB_ASSIGN_OR_RETURN(const Form form, FormOf(path));
   if (form == Form::kArchive) {
     const std::string folder = scratch.PathOf("backup");
-    GRAPHDB_RETURN_IF_ERROR(UnpackBackup(path, folder));
-    GRAPHDB_RETURN_IF_ERROR(LoadFolder(folder, key, graph, report));
+    const auto load = [&] { return LoadFolder(folder, key, graph, report); };
+    GRAPHDB_RETURN_IF_ERROR(UnpackBackup(path, folder, load));
     fs::remove_all(folder, error);
     return absl::OkStatus();
   }
