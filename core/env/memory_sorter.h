@@ -13,9 +13,11 @@ namespace graphdb::env {
 
 class MemorySorter final : public Sorter {
  public:
-  // `fault` is asked before each call that may fail, which then returns its error.
-  explicit MemorySorter(std::function<absl::Status()> fault = absl::OkStatus)
-      : fault_(std::move(fault)) {}
+  using Fault = std::function<absl::Status()>;
+
+  // `fault` is asked in Add and Finish, and `read_fault` in Next. The call returns their error.
+  explicit MemorySorter(Fault fault = absl::OkStatus, Fault read_fault = absl::OkStatus)
+      : fault_(std::move(fault)), read_fault_(std::move(read_fault)) {}
 
   absl::Status Add(absl::string_view key, absl::string_view value) override {
     GRAPHDB_CHECK(!finished_) << "an entry was added to a finished sorter";
@@ -33,7 +35,8 @@ class MemorySorter final : public Sorter {
   absl::Status Next() override {
     GRAPHDB_CHECK(Valid());
     entries_.erase(entries_.begin());
-    return absl::OkStatus();
+    status_ = read_fault_();
+    return status_;
   }
 
  private:
@@ -42,7 +45,8 @@ class MemorySorter final : public Sorter {
     return status_;
   }
 
-  const std::function<absl::Status()> fault_;
+  const Fault fault_;
+  const Fault read_fault_;
   std::map<std::string, std::string> entries_;
   bool finished_ = false;
   absl::Status status_;

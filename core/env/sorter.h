@@ -14,9 +14,10 @@
 //      end a time slice between any two calls.
 //   3. The scratch space is freed when the cursor reaches the end, when the sorter is destroyed,
 //      and by a crash.
+//   4. The cursor never shows an entry that the disk has changed, and never omits one.
 //
 // Faults an implementation may show: kResourceExhausted for a full disk, and kUnavailable for other
-// I/O errors. After an error the sorter is useless.
+// I/O errors and for damaged scratch space. After an error the sorter is useless.
 //
 // Calls block, so a serving node makes them on workers, one at a time.
 #pragma once

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "prod/files/compression.h"
+#include "prod/files/piece_checksums.h"
 
 namespace graphdb::prod {
 namespace {
@@ -19,7 +21,8 @@ constexpr size_t kBufferBytes = 256u << 10;
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<InputFile>> InputFile::Open(const std::string& path) {
+absl::StatusOr<std::unique_ptr<InputFile>> InputFile::Open(const std::string& path,
+                                                           const PieceChecksums* written) {
   const bool standard = path == "-";
   const std::string name = standard ? "standard input" : path;
   const int descriptor =
@@ -29,6 +32,7 @@ absl::StatusOr<std::unique_ptr<InputFile>> InputFile::Open(const std::string& pa
                                             "; expected a readable file"));
   }
   std::unique_ptr<InputFile> file(new InputFile(name, descriptor));
+  file->written_ = written;
   struct stat info{};
   if (fstat(descriptor, &info) != 0) {
     return absl::UnavailableError(absl::StrCat(name, ": cannot be read: ", std::strerror(errno)));
@@ -49,7 +53,16 @@ InputFile::InputFile(std::string name, int descriptor)
 
 InputFile::~InputFile() { close(descriptor_); }
 
+absl::Status InputFile::FillVerified() {
+  const size_t bytes = std::min(buffer_.size(), written_->size() - position_);
+  GRAPHDB_RETURN_IF_ERROR(written_->Read(descriptor_, position_, {buffer_.data(), bytes}));
+  position_ += bytes;
+  pending_ = absl::string_view(buffer_.data(), bytes);
+  return absl::OkStatus();
+}
+
 absl::Status InputFile::Fill(size_t bytes_min) {
+  if (written_ != nullptr) return FillVerified();
   size_t filled = 0;
   while (filled < bytes_min) {
     const ssize_t n = read(descriptor_, buffer_.data() + filled, buffer_.size() - filled);

@@ -23,11 +23,14 @@
 namespace graphdb::prod {
 
 class Decompressor;
+class PieceChecksums;
 
 class InputFile {
  public:
-  // The path "-" stands for standard input.
-  static absl::StatusOr<std::unique_ptr<InputFile>> Open(const std::string& path);
+  // The path "-" stands for standard input. `written` is null, or describes a temporary file of
+  // this process and outlives the result.
+  static absl::StatusOr<std::unique_ptr<InputFile>> Open(const std::string& path,
+                                                         const PieceChecksums* written = nullptr);
   InputFile(const InputFile&) = delete;
   InputFile& operator=(const InputFile&) = delete;
   ~InputFile();
@@ -49,9 +52,11 @@ class InputFile {
   InputFile(std::string name, int descriptor);
   // Replaces `pending_` with at least `bytes_min` bytes, or with fewer at the end of the file.
   absl::Status Fill(size_t bytes_min);
+  absl::Status FillVerified();
 
   const std::string name_;
   const int descriptor_;
+  const PieceChecksums* written_ = nullptr;
   std::optional<uint64_t> size_;
   uint64_t origin_ = 0;  // standard input may have been read before
   uint64_t position_ = 0;

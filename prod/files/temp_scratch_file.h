@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/env/scratch_file.h"
+#include "prod/files/piece_checksums.h"
 
 namespace graphdb::prod {
 
@@ -25,12 +26,12 @@ class TempScratchFile final : public env::ScratchFile {
   const std::string& directory() const { return directory_; }
 
  private:
-  absl::Status Failed(const char* action, int error) const;
+  absl::Status Failed(const char* action, absl::string_view cause) const;
 
   std::string directory_;
   const bool is_default_;
   int descriptor_ = -1;
-  uint64_t size_ = 0;
+  PieceChecksums written_;
 };
 
 }  // namespace graphdb::prod

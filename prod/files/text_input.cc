@@ -87,16 +87,18 @@ class TextInput::Converter {
   uint64_t line_ = 1;
 };
 
-TextInput::TextInput(std::string path, std::string encoding, Passes passes)
+TextInput::TextInput(std::string path, std::string encoding, Passes passes,
+                     const PieceChecksums* written)
     : path_(std::move(path)),
       name_(path_ == "-" ? "standard input" : path_),
       encoding_(std::move(encoding)),
-      passes_(passes) {}
+      passes_(passes),
+      written_(written) {}
 
 TextInput::~TextInput() = default;
 
 absl::Status TextInput::Open() {
-  GRAPHDB_ASSIGN_OR_RETURN(file_, InputFile::Open(path_));
+  GRAPHDB_ASSIGN_OR_RETURN(file_, InputFile::Open(path_, written_));
   if (passes_ == kSeveral && (path_ == "-" || !file_->rewindable())) kept_.emplace();
   started_ = false;
   return absl::OkStatus();

@@ -29,8 +29,9 @@ class TextInput {
 
   // The path "-" stands for standard input. `encoding` is a name that iconv knows, or empty for
   // UTF-8; a byte order mark overrides it. The file is opened by the first call of Next, and a
-  // regular file is closed at its end.
-  TextInput(std::string path, std::string encoding, Passes passes);
+  // regular file is closed at its end. `written` is as for InputFile.
+  TextInput(std::string path, std::string encoding, Passes passes,
+            const PieceChecksums* written = nullptr);
   ~TextInput();
 
   // Returns the next bytes, which stay valid until the next call; none at the end.
@@ -55,6 +56,7 @@ class TextInput {
   const std::string name_;
   const std::string encoding_;
   const Passes passes_;
+  const PieceChecksums* const written_;
   std::unique_ptr<InputFile> file_;
   std::unique_ptr<Converter> converter_;  // null for UTF-8
   bool started_ = false;

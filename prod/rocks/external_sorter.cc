@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <span>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 
@@ -145,23 +147,14 @@ class ExternalSorter::RunReader {
 
   bool Fill(size_t bytes) {
     buffer_.erase(0, std::exchange(at_, 0));
-    size_t filled = buffer_.size();
-    const uint64_t available = filled + (end_ - offset_);
-    if (available < bytes) return Fail(EIO);
-    buffer_.resize(std::min(available, std::max(bytes, sorter_.limits_.read_buffer_bytes)));
-    while (filled < buffer_.size()) {
-      const ssize_t n = pread(sorter_.descriptor_, buffer_.data() + filled, buffer_.size() - filled,
-                              static_cast<off_t>(offset_));
-      if (n < 0 && errno == EINTR) continue;
-      if (n <= 0) return Fail(n < 0 ? errno : EIO);
-      filled += static_cast<size_t>(n);
-      offset_ += static_cast<size_t>(n);
-    }
-    return true;
-  }
-
-  bool Fail(int error) {
-    status_ = IoError("read", sorter_.file_, error);
+    const size_t kept = buffer_.size();
+    GRAPHDB_CHECK(bytes - kept <= end_ - offset_) << "an entry reaches beyond its run";
+    const uint64_t until = std::min(end_, sorter_.written_.RoundUp(offset_ + bytes - kept));
+    buffer_.resize(kept + (until - offset_));
+    const absl::Status read = sorter_.written_.Read(
+        sorter_.descriptor_, std::exchange(offset_, until), std::span(buffer_).subspan(kept));
+    if (read.ok()) return true;
+    status_ = {read.code(), absl::StrCat("cannot read ", sorter_.file_, ": ", read.message())};
     return false;
   }
 
@@ -189,7 +182,8 @@ ExternalSorter::ExternalSorter(std::string file, int descriptor, const Limits& l
       limits_(limits),
       run_bytes_(limits.first_run_bytes),
       filling_(std::make_unique<Buffer>()),
-      writing_(std::make_unique<Buffer>()) {
+      writing_(std::make_unique<Buffer>()),
+      written_(limits.read_buffer_bytes) {
   filling_->entries.reserve(run_bytes_);
 }
 
@@ -249,7 +243,7 @@ absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
     __builtin_prefetch(ahead);
     __builtin_prefetch(ahead + std::min(kUsualEntryBytes, end - ahead));
     const EntryRef& ref = order[i];
-    const uint64_t offset = file_bytes_ + out.size();
+    const uint64_t offset = written_.size() + out.size();
     if (run.index.empty() || offset - run.index.back().offset >= limits_.index_step_bytes) {
       run.index.push_back({std::string(KeyOf(ref.entry)), offset});
     }
@@ -259,7 +253,7 @@ absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
     out.clear();
   }
   GRAPHDB_RETURN_IF_ERROR(Append(out));
-  run.end = file_bytes_;
+  run.end = written_.size();
   runs_.push_back(std::move(run));
   return absl::OkStatus();
 }
@@ -269,8 +263,8 @@ absl::Status ExternalSorter::Append(absl::string_view bytes) {
     const ssize_t n = write(descriptor_, bytes.data(), bytes.size());
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return IoError("write", file_, errno);
+    written_.Add(bytes.substr(0, static_cast<size_t>(n)));
     bytes.remove_prefix(static_cast<size_t>(n));
-    file_bytes_ += static_cast<size_t>(n);
   }
   return absl::OkStatus();
 }

@@ -10,10 +10,11 @@
 //
 // Invariants:
 //   1. Memory use is two buffers, one read buffer per run and running Merge, and one index key
-//      for every `index_step_bytes` of entries.
+//      for every `index_step_bytes` of entries, and one checksum for every read buffer of them.
 //   2. The temporary file has no name once Create has returned, so no exit leaves it behind.
+//   3. No byte of the file is used before it has been compared with its checksum.
 //
-// Errors: kResourceExhausted for a full disk, kUnavailable for other I/O errors.
+// Errors: kResourceExhausted for a full disk, kUnavailable for other I/O errors and for damage.
 // One thread calls Add and Finish. After Finish, any number of threads may call the const methods.
 #pragma once
 
@@ -28,6 +29,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "prod/files/piece_checksums.h"
 
 namespace graphdb::prod {
 
@@ -77,7 +79,7 @@ class ExternalSorter {
   absl::Status Finish();
 
   // The size of all entries, after Finish.
-  uint64_t bytes() const { return file_bytes_; }
+  uint64_t bytes() const { return written_.size(); }
   // Fewer than `parts` ascending keys that divide the entries into ranges of similar size.
   std::vector<std::string> SplitKeys(size_t parts) const;
   // Visits each key in [lower, upper) once, in order, with its greatest value. Without `upper`
@@ -110,7 +112,7 @@ class ExternalSorter {
   // These three belong to the second thread while `writer_` is valid.
   std::unique_ptr<Buffer> writing_;
   std::vector<Run> runs_;
-  uint64_t file_bytes_ = 0;
+  PieceChecksums written_;
   std::future<absl::Status> writer_;
 };
 

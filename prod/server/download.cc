@@ -34,11 +34,15 @@ constexpr int kRedirectionsMax = 5;
 constexpr int kDownloadsMax = 32;  // downloads_max
 constexpr std::chrono::milliseconds kDownloadsEndWithin{1500};
 
-using DownloadFile = std::unique_ptr<std::FILE, int (*)(std::FILE*)>;
 using IsAbandoned = std::function<bool()>;
 
+struct DownloadFile {
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> stream;
+  PieceChecksums written;
+};
+
 struct Body {
-  std::FILE* file;
+  DownloadFile* file;
   uint64_t bytes_left;
   bool too_large = false;
 };
@@ -48,7 +52,8 @@ size_t Store(char* bytes, size_t, size_t count, void* target) {
   body.too_large = count > body.bytes_left;
   if (body.too_large) return 0;
   body.bytes_left -= count;
-  return std::fwrite(bytes, 1, count, body.file);
+  body.file->written.Add({bytes, count});
+  return std::fwrite(bytes, 1, count, body.file->stream.get());
 }
 
 // libcurl calls it at least once a second.
@@ -62,7 +67,7 @@ absl::Status NoFile() {
 }
 
 // Returns the address to which the server redirects, or an empty string.
-absl::StatusOr<std::string> Get(const std::string& url, std::FILE* file, uint64_t bytes_max,
+absl::StatusOr<std::string> Get(const std::string& url, DownloadFile* file, uint64_t bytes_max,
                                 const IsAbandoned& abandoned) {
   const std::unique_ptr<CURL, void (*)(CURL*)> curl(curl_easy_init(), curl_easy_cleanup);
   if (curl == nullptr) return absl::ResourceExhaustedError("cannot start a download");
@@ -92,7 +97,7 @@ absl::StatusOr<std::string> Get(const std::string& url, std::FILE* file, uint64_
   if (next != nullptr) return std::string(next);
   if (code != 200)
     return absl::UnavailableError(absl::StrCat("the server answers with the status ", code));
-  return std::fflush(file) == 0 ? absl::StatusOr<std::string>("") : NoFile();
+  return std::fflush(file->stream.get()) == 0 ? absl::StatusOr<std::string>("") : NoFile();
 }
 
 // Servers differ in what they decode before they resolve a path, so every reading of it counts.
@@ -118,12 +123,12 @@ absl::StatusOr<DownloadFile> FetchFile(std::string next, const std::vector<std::
     }
     const int descriptor = open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
     if (descriptor < 0) return NoFile();
-    DownloadFile file(fdopen(descriptor, "w"), std::fclose);
-    if (file == nullptr) {
+    DownloadFile file{{fdopen(descriptor, "w"), std::fclose}, PieceChecksums()};
+    if (file.stream == nullptr) {
       close(descriptor);
       return NoFile();
     }
-    GRAPHDB_ASSIGN_OR_RETURN(next, Get(*url, file.get(), bytes_max, abandoned));
+    GRAPHDB_ASSIGN_OR_RETURN(next, Get(*url, &file, bytes_max, abandoned));
     if (next.empty()) return file;
   }
   return absl::UnavailableError("it redirects too often");
@@ -182,8 +187,9 @@ class Downloader::Transfer final : public Download {
 
   absl::StatusOr<std::string> Path() const override {
     GRAPHDB_RETURN_IF_ERROR(progress_->file.status());
-    return absl::StrCat("/proc/self/fd/", fileno(progress_->file->get()));
+    return absl::StrCat("/proc/self/fd/", fileno(progress_->file->stream.get()));
   }
+  const PieceChecksums& checksums() const override { return progress_->file->written; }
 
  private:
   struct Progress {

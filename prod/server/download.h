@@ -15,6 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "prod/files/piece_checksums.h"
 
 namespace graphdb::prod {
 
@@ -31,6 +32,8 @@ class Download {
   virtual bool HasEnded() = 0;
   // Requires HasEnded. The path opens the content for as long as this object lives.
   virtual absl::StatusOr<std::string> Path() const = 0;
+  // Requires a path. The content must be read through these.
+  virtual const PieceChecksums& checksums() const = 0;
 };
 
 class Downloader {

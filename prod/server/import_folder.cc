@@ -66,14 +66,14 @@ class RequestedImport final : public env::CsvFiles::Requested {
   absl::StatusOr<std::unique_ptr<env::CsvFile>> Open(env::CsvFiles::Format format) override {
     GRAPHDB_ASSIGN_OR_RETURN(const std::string file, Locate());
     GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<env::CsvFile> rows,
-                             OpenLoadCsvFile(file, name_, format));
+                             OpenLoadCsvFile(file, name_, format, Written()));
     if (download_ == nullptr) return rows;
     return std::make_unique<DownloadedCsv>(std::move(download_), std::move(rows));
   }
 
   absl::StatusOr<std::string> ReadText(size_t bytes_max) override {
     GRAPHDB_ASSIGN_OR_RETURN(const std::string file, Locate());
-    TextInput input(file, "", TextInput::kOnce);
+    TextInput input(file, "", TextInput::kOnce, Written());
     std::string text;
     while (text.size() <= bytes_max) {
       const absl::StatusOr<absl::string_view> more = input.Next();
@@ -89,6 +89,9 @@ class RequestedImport final : public env::CsvFiles::Requested {
   }
 
  private:
+  const PieceChecksums* Written() const {
+    return download_ == nullptr ? nullptr : &download_->checksums();
+  }
   absl::StatusOr<std::string> Locate() const {
     if (download_ == nullptr) return FindInFolder(folder_, path_, name_);
     absl::StatusOr<std::string> file = download_->Path();

@@ -16,8 +16,8 @@ namespace {
 
 class LoadCsvFile final : public env::CsvFile {
  public:
-  LoadCsvFile(const std::string& path, std::string name)
-      : name_(std::move(name)), input_(path, "", TextInput::kSeveral) {}
+  LoadCsvFile(const std::string& path, std::string name, const PieceChecksums* written)
+      : name_(std::move(name)), input_(path, "", TextInput::kSeveral, written) {}
 
   absl::Status Start(env::CsvFiles::Format format) {
     const absl::StatusOr<absl::string_view> head = reader_.ReadHead();
@@ -66,8 +66,9 @@ class LoadCsvFile final : public env::CsvFile {
 
 absl::StatusOr<std::unique_ptr<env::CsvFile>> OpenLoadCsvFile(const std::string& path,
                                                               const std::string& name,
-                                                              env::CsvFiles::Format format) {
-  auto file = std::make_unique<LoadCsvFile>(path, name);
+                                                              env::CsvFiles::Format format,
+                                                              const PieceChecksums* written) {
+  auto file = std::make_unique<LoadCsvFile>(path, name, written);
   GRAPHDB_RETURN_IF_ERROR(file->Start(format));
   return file;
 }

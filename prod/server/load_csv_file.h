@@ -9,12 +9,13 @@
 
 #include "absl/status/statusor.h"
 #include "core/env/csv_files.h"
+#include "prod/files/piece_checksums.h"
 
 namespace graphdb::prod {
 
-// Errors and remarks call the file `name`, and do not show `path`.
-absl::StatusOr<std::unique_ptr<env::CsvFile>> OpenLoadCsvFile(const std::string& path,
-                                                              const std::string& name,
-                                                              env::CsvFiles::Format format);
+// Errors and remarks call the file `name`, and do not show `path`. `written` is as for InputFile.
+absl::StatusOr<std::unique_ptr<env::CsvFile>> OpenLoadCsvFile(
+    const std::string& path, const std::string& name, env::CsvFiles::Format format,
+    const PieceChecksums* written = nullptr);
 
 }  // namespace graphdb::prod

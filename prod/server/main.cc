@@ -25,6 +25,7 @@
 #include "prod/install/account.h"
 #include "prod/install/install.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/server/bus_error.h"
 #include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/preflight.h"
@@ -188,6 +189,7 @@ int RunServer(const Flags& flags) {
   RaiseFileLimit();
   const absl::StatusOr<config::Config> config = LoadConfig(flags);
   if (!config.ok()) return Report(config.status());
+  LogBusErrors(config->node_id);
   // For as long as the process: the libraries' threads outlive the server.
   static StderrEventLog libraries(config->node_id, env::LogLevel::kWarning);
   SendLibraryLogs(&libraries);

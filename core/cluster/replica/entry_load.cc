@@ -15,6 +15,7 @@ namespace {
 
 constexpr Duration kLoadStallPoll = Duration::Milliseconds(10);
 constexpr Duration kLoadRetryPause = Duration::Seconds(1);
+constexpr int kLoadAttemptsMax = 3;
 
 }  // namespace
 
@@ -44,11 +45,19 @@ Task<absl::Status> EntryLoad::Flush() {
 
 Task<absl::StatusOr<PreparedLoad>> EntryLoad::Prepare(StateMachine& machine,
                                                       const raft::Entry& entry) {
-  for (bool first = true;; first = false) {  // ends when the disk has room
+  int failures = 0;
+  for (bool first = true;;) {  // ends when the disk has room
     absl::StatusOr<PreparedLoad> load = co_await machine.PrepareLoad(entry);
+    // The next attempt has new temporary files.
+    if (absl::IsUnavailable(load.status()) && ++failures < kLoadAttemptsMax) {
+      env_.log.Log(env::LogLevel::kWarning, "cluster",
+                   absl::StrCat(GroupText(group_), ": a sorted load has failed and is repeated: ",
+                                load.status().message()));
+      continue;
+    }
     if (!absl::IsResourceExhausted(load.status())) co_return load;
     GRAPHDB_COVER("cluster.load_waits_for_room");
-    if (first) {
+    if (std::exchange(first, false)) {
       env_.log.Log(env::LogLevel::kWarning, "cluster",
                    absl::StrCat(GroupText(group_), ": this replica waits for free space in ",
                                 "storage.data_dir: ", load.status().message()));

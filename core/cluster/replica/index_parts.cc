@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -137,6 +138,12 @@ void IndexParts::EndSlice(const JobRef& job) {
   if (!job->dropped && job->complete.ok()) {
     job->part.set_end(job->writer->end());
     job->load = job->writer->TakeLoad();
+  }
+  // Those who wait for the part derive it again, so nothing else would show the fault.
+  if (absl::IsUnavailable(job->complete.status())) {
+    env_.log.Log(
+        env::LogLevel::kWarning, "cluster",
+        absl::StrCat("a part of an index is built again: ", job->complete.status().message()));
   }
   job->writer.reset();
   job->ended = true;

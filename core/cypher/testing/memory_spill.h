@@ -4,7 +4,6 @@
 #pragma once
 
 #include <memory>
-#include <string>
 
 #include "core/base/threshold.h"
 #include "core/cypher/api/query.h"
@@ -39,9 +38,8 @@ class MemorySpill : public SpillSpace {
       if (++space_.entries == space_.failing_entry)
         return absl::ResourceExhaustedError("no space left");
       space_.written_bytes += key.size() + value.size();
-      std::string stored(value);
-      if (space_.entries == space_.damaged_entry) stored[stored.size() / 2] ^= 1;
-      return inner_.Add(key, stored);
+      is_damaged_ = is_damaged_ || space_.entries == space_.damaged_entry;
+      return inner_.Add(key, value);
     }
     absl::Status Finish() override { return inner_.Finish(); }
     bool Valid() const override { return inner_.Valid(); }
@@ -51,7 +49,12 @@ class MemorySpill : public SpillSpace {
 
    private:
     MemorySpill& space_;
-    env::MemorySorter inner_;
+    bool is_damaged_ = false;
+    env::MemorySorter inner_{absl::OkStatus, [this] {
+                               return is_damaged_
+                                          ? absl::UnavailableError("a temporary file is damaged")
+                                          : absl::OkStatus();
+                             }};
   };
 };
 

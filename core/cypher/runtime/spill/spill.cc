@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 
 namespace graphdb::cypher {
@@ -72,7 +71,6 @@ absl::Status Spill::Add(absl::string_view key, uint64_t number, KeyColumns colum
 absl::Status Spill::Put(absl::string_view key, uint64_t number) {
   new_key_.assign(key.data(), key.size());
   PutBig64(&new_key_, number);
-  PutFixed32(&new_row_, Crc32c(new_row_, Crc32c(new_key_)));
   const size_t bytes = kSorterEntryBytes + new_key_.size() + new_row_.size();
   disk_bytes_ += bytes;
   context_.spilled.disk_bytes += bytes;
@@ -93,11 +91,7 @@ absl::Status Spill::Arrive(const absl::Status& moved) {
     return OfTemporaryFile(moved);
   }
   key_ = sorter_->key();
-  const absl::string_view value = sorter_->value();
-  row_ = value.substr(0, value.size() - sizeof(uint32_t));
-  valid_ = key_.size() >= sizeof(uint64_t) && value.size() >= sizeof(uint32_t) &&
-           LoadFixed32(value.data() + row_.size()) == Crc32c(row_, Crc32c(key_));
-  if (!valid_) return OfTemporaryFile(absl::DataLossError("a temporary file is damaged"));
+  row_ = sorter_->value();
   key_.remove_suffix(sizeof(uint64_t));
   return absl::OkStatus();
 }

@@ -9,7 +9,6 @@
 //   1. No key is a prefix of another, and no two rows have the same key and number.
 //   2. The methods that do not return a task may block. Only computation lies between them and the
 //      last call of Pace or Finish, so they never run on the event loop.
-//   3. Each row has a checksum.
 //
 // One thread at a time.
 #pragma once
