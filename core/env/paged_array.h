@@ -1,7 +1,9 @@
-// PagedArray: an array of plain values that lies either on the heap or in CacheFiles. Mapping moves
-// the arrays of one block to the files together.
+// PagedArray: an array of plain values that lies either on the heap or in CacheFiles. A Pager moves
+// the arrays of blocks to the files, and a Mapping is the place of one block there.
 //
-// Invariant: a copy is on the heap, and only an array on the heap may be changed.
+// Invariants:
+//   1. A copy is on the heap, and only an array on the heap may be changed.
+//   2. An array leaves the heap only after its bytes have reached the disk (rule R5).
 //
 // Value types; thread-safe while they are not changed.
 #pragma once
@@ -16,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/crc32c.h"
-#include "core/base/status_macros.h"
+#include "absl/functional/any_invocable.h"
+#include "absl/status/status.h"
 #include "core/env/cache_files.h"
 
 namespace graphdb::env {
@@ -65,7 +67,7 @@ class PagedArray {
   }
 
  private:
-  friend class Mapping;
+  friend class Pager;
 
   void ReadFrom(const char* copy) {
     items_ = {reinterpret_cast<const T*>(copy), size()};
@@ -81,38 +83,65 @@ class Mapping {
  public:
   Mapping() = default;
   Mapping(const Mapping&) {}
-  Mapping(Mapping&&) = default;
+  Mapping(Mapping&&) noexcept = default;
   Mapping& operator=(Mapping&&) = default;
 
-  // Requires arrays on the heap. They stay there after an error.
+  size_t size() const { return size_; }  // 0 while the arrays are on the heap
+  // Called before the arrays are copied, because a copy gets a checksum of its own. It reports a
+  // mismatch to the files, which must then still exist, and returns kDataLoss.
+  absl::Status Verify() const;
+
+ private:
+  friend class Pager;
+
+  CacheFiles* files_ = nullptr;
+  std::shared_ptr<const char> mapped_;
+  size_t size_ = 0;
+  uint32_t checksum_ = 0;
+};
+
+// It waits for the disk once for many blocks. One thread at a time.
+class Pager {
+ public:
+  explicit Pager(CacheFiles& files) : files_(files) {}
+
+  // Requires arrays on the heap. They and `mapping` must stay where they are until Finish, which
+  // has to follow even after an error.
   template <typename... Arrays>
-  absl::Status PageOut(CacheFiles& files, std::tuple<Arrays&...> arrays) {
+  absl::Status Add(Mapping& mapping, std::tuple<Arrays&...> arrays) {
     std::string all;
     const auto add = [&all](absl::string_view bytes) {
       all.append(bytes.data(), bytes.size());
       all.resize(Aligned(all.size()));
     };
     std::apply([&add](const auto&... array) { (add(array.bytes()), ...); }, arrays);
-    if (all.empty()) return absl::OkStatus();
-    GRAPHDB_ASSIGN_OR_RETURN(mapped_, files.Map(all));
-    checksum_ = Crc32c(all);
-    const auto move = [this](auto& array) {
-      array.ReadFrom(mapped_.get() + size_);
-      size_ += Aligned(array.bytes().size());
-    };
-    std::apply([&move](auto&... array) { (move(array), ...); }, arrays);
-    return absl::OkStatus();
+    return AddBytes(all, mapping, [arrays](const char* next) {
+      const auto move = [&next](auto& array) {
+        array.ReadFrom(next);
+        next += Aligned(array.bytes().size());
+      };
+      std::apply([&move](auto&... array) { (move(array), ...); }, arrays);
+    });
   }
-
-  size_t size() const { return size_; }  // 0 while the arrays are on the heap
-  bool IsIntact() const { return size_ == 0 || Crc32c({mapped_.get(), size_}) == checksum_; }
+  // After an error, some arrays are still on the heap. It reports a failed write-back to the files,
+  // and returns kDataLoss.
+  absl::Status Finish();
 
  private:
-  static size_t Aligned(size_t bytes) { return (bytes + 7) / 8 * 8; }
+  using MoveArrays = absl::AnyInvocable<void(const char* block)>;
+  struct Pending {
+    Mapping* owner;
+    Mapping mapping;
+    MoveArrays move_arrays;
+  };
 
-  std::shared_ptr<const char> mapped_;
-  size_t size_ = 0;
-  uint32_t checksum_ = 0;
+  static size_t Aligned(size_t bytes) { return (bytes + 7) / 8 * 8; }
+  absl::Status AddBytes(absl::string_view bytes, Mapping& owner, MoveArrays move_arrays);
+
+  CacheFiles& files_;
+  std::unique_ptr<BlockBatch> batch_;  // null until it has a block
+  std::vector<Pending> pending_;
+  size_t pending_bytes_ = 0;
 };
 
 }  // namespace graphdb::env

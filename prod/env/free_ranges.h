@@ -25,6 +25,22 @@ class FreeRanges {
     return offset;
   }
 
+  // Whether Take would use a free range below the end.
+  bool Has(uint64_t size) const { return by_size_.lower_bound({size, 0}) != by_size_.end(); }
+
+  // Returns false if those bytes are not free. Requires that the byte before them is in use.
+  bool TakeAt(uint64_t offset, uint64_t size) {
+    if (offset == end_) {
+      end_ += size;
+      return true;
+    }
+    const auto range = by_offset_.find(offset);
+    if (range == by_offset_.end() || range->second < size) return false;
+    const uint64_t length = Remove(offset);
+    if (length > size) Add(offset + size, length - size);
+    return true;
+  }
+
   void Give(uint64_t offset, uint64_t size) {
     if (by_offset_.contains(offset + size)) size += Remove(offset + size);
     if (const auto next = by_offset_.lower_bound(offset); next != by_offset_.begin()) {

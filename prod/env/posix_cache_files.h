@@ -1,5 +1,4 @@
-// env::CacheFiles in a folder. The mapped blocks lie in a file without a name, so that no other
-// program changes them while they are in use, and a crash leaves nothing of them behind.
+// env::CacheFiles in a folder. The mapped blocks lie in a BlockFile.
 #pragma once
 
 #include <cstdint>

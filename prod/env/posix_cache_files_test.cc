@@ -6,10 +6,19 @@
 #include <map>
 #include <string>
 
+#include "core/base/status_macros.h"
 #include "core/env/random.h"
 
 namespace graphdb::prod {
 namespace {
+
+absl::StatusOr<std::shared_ptr<const char>> MapOne(env::CacheFiles& files,
+                                                   absl::string_view bytes) {
+  const auto batch = files.NewBatch();
+  GRAPHDB_ASSIGN_OR_RETURN(auto block, batch->Add(bytes));
+  GRAPHDB_RETURN_IF_ERROR(batch->AwaitWriteBack());
+  return block;
+}
 
 class PosixCacheFilesTest : public testing::Test {
  protected:
@@ -27,7 +36,7 @@ TEST_F(PosixCacheFilesTest, BlocksKeepTheirBytesWhileOthersReuseTheSpace) {
   Random rng(1);
   for (int i = 0; i < 3000; ++i) {
     const std::string bytes(1 + rng.Below(9000), static_cast<char>(i));
-    const auto mapped = files->Map(bytes);
+    const auto mapped = MapOne(*files, bytes);
     ASSERT_TRUE(mapped.ok()) << mapped.status();
     blocks[rng.Below(50)] = {bytes, *mapped};
     if (i % 100 == 0) files->Trim(0);
@@ -45,13 +54,13 @@ TEST_F(PosixCacheFilesTest, BothPartsShareTheBudgetAndLeaveTheReserve) {
   const auto files = OpenCacheFiles(folder_, 10'000, 0);
   const std::string bytes(6'000, 'x');
   ASSERT_TRUE(files->Save(0, bytes).ok());
-  EXPECT_TRUE(absl::IsResourceExhausted(files->Map(bytes).status()));
+  EXPECT_TRUE(absl::IsResourceExhausted(MapOne(*files, bytes).status()));
   files->RemoveSaved();
-  const auto mapped = files->Map(bytes);
+  const auto mapped = MapOne(*files, bytes);
   EXPECT_TRUE(mapped.ok());
   EXPECT_TRUE(absl::IsResourceExhausted(files->Save(0, bytes)));
   EXPECT_TRUE(absl::IsResourceExhausted(
-      OpenCacheFiles(folder_, 10'000, uint64_t{1} << 60)->Map("x").status()));
+      MapOne(*OpenCacheFiles(folder_, 10'000, uint64_t{1} << 60), "x").status()));
 }
 
 TEST_F(PosixCacheFilesTest, TheSavedFileOutlivesTheProcessUnlessTheBudgetIsZero) {

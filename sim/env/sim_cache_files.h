@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/base/buggify.h"
+#include "core/base/status_macros.h"
 #include "core/env/memory_cache_files.h"
 #include "core/env/random.h"
 #include "sim/env/sim_disk.h"
@@ -20,17 +21,17 @@ class SimCacheFiles final : public env::MemoryCacheFiles {
   SimCacheFiles(std::string& saved, const DiskFaults& faults, Random rng)
       : MemoryCacheFiles(saved), file_(saved), earlier_(saved), faults_(faults), rng_(rng) {}
 
-  absl::StatusOr<std::shared_ptr<const char>> Map(absl::string_view bytes) override {
-    if (IsFull()) return absl::ResourceExhaustedError("the disk is full");
-    return MemoryCacheFiles::Map(bytes);
+  // The damage is on the disk only, so the blocks in memory stay right.
+  void VerifyBlocks(uint64_t /*offset*/, uint64_t /*bytes*/) override {
+    if (MeetsDamage()) NoteDamage("a block on disk has changed");
   }
   absl::Status Save(uint64_t offset, absl::string_view bytes) override {
-    if (IsFull()) return absl::ResourceExhaustedError("the disk is full");
+    GRAPHDB_RETURN_IF_ERROR(CheckSpace());
     if (offset == 0 && !file_.empty()) earlier_ = file_;
     return MemoryCacheFiles::Save(offset, bytes);
   }
   absl::StatusOr<std::string> ReadSaved(uint64_t offset, uint64_t bytes) override {
-    if (offset == 0 && !file_.empty() && GRAPHDB_BUGGIFY("image.file_damaged")) Damage();
+    if (offset == 0 && !file_.empty() && MeetsDamage()) Damage();
     return MemoryCacheFiles::ReadSaved(offset, bytes);
   }
   void RemoveSaved() override {
@@ -39,11 +40,21 @@ class SimCacheFiles final : public env::MemoryCacheFiles {
   }
 
  private:
-  // An image takes many calls, so few of them may fail.
-  bool IsFull() {
-    return faults_.capacity_bytes == 0 ||
-           (rng_.Chance(1, 16) && GRAPHDB_BUGGIFY("image.disk_full"));
+  absl::Status CheckSpace() override {
+    return IsFull() ? absl::ResourceExhaustedError("the disk is full") : absl::OkStatus();
   }
+  // A thinly provisioned volume accepts the write, and runs out of space only now.
+  absl::Status WriteBack() override {
+    if (!RunsOutOfSpace(4)) return absl::OkStatus();
+    return absl::DataLossError("the blocks cannot be written to the disk");
+  }
+
+  // An image takes many calls, so few of them may fail.
+  bool IsFull() { return faults_.capacity_bytes == 0 || RunsOutOfSpace(16); }
+  bool RunsOutOfSpace(uint64_t one_in) {
+    return rng_.Chance(1, one_in) && GRAPHDB_BUGGIFY("image.disk_full");
+  }
+  static bool MeetsDamage() { return GRAPHDB_BUGGIFY("image.file_damaged"); }
 
   void Damage() {
     const size_t at = rng_.Below(file_.size());

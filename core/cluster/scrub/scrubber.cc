@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/group_text.h"
+#include "core/cluster/scrub/cache_blocks.h"
 #include "core/cluster/scrub/comparison.h"
 
 namespace graphdb::cluster::scrub {
@@ -177,10 +178,13 @@ void Scrubber::VerifyFiles(uint64_t bytes_per_second, Roster::Saved then) {
   verifying_ = true;
   record_.mutable_files()->set_interrupted(record_.files().interrupted() + 1);
   Publish(nullptr);
-  env_.kv.Verify({bytes_per_second}, [this, request = record_.request(),
+  env_.kv.Verify({bytes_per_second}, [this, bytes_per_second, request = record_.request(),
                                       then = std::move(then)](const absl::Status& status) mutable {
-    OnVerified(status, request);
-    Publish(std::move(then));
+    Spawn(VerifyCacheBlocks(&env_, bytes_per_second),
+          [this, request, status, then = std::move(then)](uint64_t) mutable {
+            OnVerified(status, request);
+            Publish(std::move(then));
+          });
   });
 }
 

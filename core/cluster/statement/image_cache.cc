@@ -302,6 +302,13 @@ txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
 
 void ImageCache::WatchFiles() {
   if (!disk_.exists()) return;
+  if (const std::optional<std::string> damage = disk_.TakeDamage()) {
+    GRAPHDB_COVER("image.damage_found");
+    Log(env::LogLevel::kError,
+        absl::StrCat("the file of the read cache is damaged: ", *damage,
+                     "; its content is read from the shards again. Check the disk"));
+    Drop("its file is damaged");
+  }
   if (Now() > next_load_ + kTooLargePause) too_large_ = 0;
   disk_.Trim([this] { return FootprintOfImage().memory(); });
   if (!newest_ && disk_.bytes() == 0) return;
@@ -319,9 +326,7 @@ void ImageCache::WatchFiles() {
 
 // The shards keep their journals for about the life of a transaction.
 void ImageCache::Tick() {
-  if (!GRAPHDB_MUTANT("rule-D2.empties-caches") && origin_.WatchDamage(file_.TakeDamage())) {
-    Drop(kOtherOrigin);
-  }
+  if (!GRAPHDB_MUTANT("rule-D2.empties-caches") && origin_.WatchDamage()) Drop(kOtherOrigin);
   WatchFiles();
   if ((newest_ || behind_) && !loading_ && Now() - used_at_ > kUnusedMax) {
     Log(env::LogLevel::kInfo, "the read cache is emptied: no statement has used it recently");

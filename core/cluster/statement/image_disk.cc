@@ -1,6 +1,7 @@
 #include "core/cluster/statement/image_disk.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/env/cache_files.h"
 #include "core/env/workers.h"
@@ -17,6 +18,12 @@ uint64_t ImageDisk::bytes() const {
 
 bool ImageDisk::IsNearlyFull() const {
   return context_.env.disk.FreeBytes() < 2 * context_.options.min_free_bytes;
+}
+
+std::optional<std::string> ImageDisk::TakeDamage() {
+  const uint64_t damages = context_.env.cache_files->damages();
+  if (std::exchange(damages_, damages) == damages) return std::nullopt;
+  return context_.env.cache_files->last_damage();
 }
 
 void ImageDisk::Trim(absl::FunctionRef<uint64_t()> image_memory) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "core/cluster/control/context.h"
@@ -22,6 +23,8 @@ class ImageDisk {
   uint64_t bytes() const;
   // The cache must never bring the node to the point at which it refuses writes.
   bool IsNearlyFull() const;
+  // Describes the latest damage if any has been found since the last call. Requires exists().
+  std::optional<std::string> TakeDamage();
   // Periodically releases the mapped pages that do not fit beside the image's own memory. Requires
   // exists().
   void Trim(absl::FunctionRef<uint64_t()> image_memory);
@@ -29,6 +32,7 @@ class ImageDisk {
  private:
   const control::Context& context_;
   std::optional<Instant> next_trim_;  // unset while the files have no blocks
+  uint64_t damages_ = 0;
 };
 
 }  // namespace graphdb::cluster::statement

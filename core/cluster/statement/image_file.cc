@@ -137,7 +137,6 @@ void ImageFile::Follow(const DatedImage& newest, const std::string& origin) {
                            absl::StrCat("the read cache is not saved: ", status.message()));
       next_write_ = next_write_ + kPauseAfterFailedSave;
       discarded_ = true;
-      met_damage_ = absl::IsDataLoss(status);
     }
     EndOperation();
   });

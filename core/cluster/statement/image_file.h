@@ -10,7 +10,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "core/cluster/statement/image_reader.h"
 #include "core/cluster/statement/saved_records.h"
@@ -30,8 +29,6 @@ class ImageFile {
   // Begins to bring the file up to `newest`, unless that has to wait.
   void Follow(const DatedImage& newest, const std::string& origin);
   void Discard();
-  // Whether an image that was to be saved has had a damaged block, since the last call.
-  bool TakeDamage() { return std::exchange(met_damage_, false); }
 
  private:
   struct Content {
@@ -52,7 +49,6 @@ class ImageFile {
   std::optional<Content> content_;  // unset: it is unknown, or has to be replaced
   bool busy_ = false;
   bool discarded_ = false;  // and not removed yet
-  bool met_damage_ = false;
   Instant next_write_;
   Instant next_append_;
 };

@@ -3,11 +3,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/env/cache_files.h"
 
 namespace graphdb::cluster::statement {
 
 std::string ImageOrigin::Name() const {
-  return absl::StrCat(StoreAndHistory(), " ", damage_changes_);
+  const env::CacheFiles* const files = context_.env.cache_files;
+  return absl::StrCat(StoreAndHistory(), " ", damage_changes_, " ",
+                      files == nullptr ? 0 : files->damages());
 }
 
 std::string ImageOrigin::StoreAndHistory() const {
@@ -15,13 +18,13 @@ std::string ImageOrigin::StoreAndHistory() const {
                       context_.host.Meta().history().id());
 }
 
-bool ImageOrigin::WatchDamage(bool image_is_damaged) {
+bool ImageOrigin::WatchDamage() {
   std::vector<uint32_t> damaged;
   for (const v1::MetaMember& member : context_.host.Meta().members()) {
     const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
     if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
   }
-  if (std::exchange(damaged_nodes_, damaged) == damaged && !image_is_damaged) return false;
+  if (std::exchange(damaged_nodes_, damaged) == damaged) return false;
   ++damage_changes_;
   return true;
 }

@@ -17,14 +17,15 @@ class ImageOrigin {
   // `context` outlives it.
   explicit ImageOrigin(const control::Context& context) : context_(context) {}
 
+  // It changes at once when damage is found in the cache's files (rule R5).
   std::string Name() const;
   // The part of the name that survives a restart.
   std::string StoreAndHistory() const;
   bool has_damaged_nodes() const { return !damaged_nodes_.empty(); }
 
-  // Changes the name and returns true if the image itself is damaged, or if the set of damaged
-  // nodes has changed. The image may have been loaded from a replica before its damage was known.
-  bool WatchDamage(bool image_is_damaged);
+  // Changes the name and returns true if the set of damaged nodes has changed. The image may have
+  // been loaded from a replica before its damage was known.
+  bool WatchDamage();
 
  private:
   const control::Context& context_;

@@ -174,25 +174,26 @@ class PartEditor {
                              DecodeProperty(key, version.record, search_.property()));
     const std::optional<graph::Vector> vector = graph::VectorOf(value, Dimensions());
     if (!vector.has_value()) return false;
-    VectorChunk& chunk = OpenChunk();
-    chunk.codes.Add(*vector);
-    chunk.versions.Append({IdAt(key).value(), version.ts.value()});
+    GRAPHDB_RETURN_IF_ERROR(OpenChunk());
+    open_->codes.Add(*vector);
+    open_->versions.Append({IdAt(key).value(), version.ts.value()});
     return true;
   }
 
   size_t Dimensions() const { return static_cast<size_t>(search_.query_size()); }
 
   // Other searches may be reading the last chunk, so it is copied.
-  VectorChunk& OpenChunk() {
+  absl::Status OpenChunk() {
     auto& chunks = part_.chunks;
     if (chunks.empty() || chunks.back()->versions.size() >= kChunkRows()) {
       Finish();
       open_ = std::make_shared<VectorChunk>(VectorChunk{graph::VectorCodes(Dimensions()), {}});
       chunks.push_back(open_);
     } else if (open_ == nullptr) {
+      GRAPHDB_RETURN_IF_ERROR(chunks.back()->mapping.Verify());
       chunks.back() = open_ = std::make_shared<VectorChunk>(*chunks.back());
     }
-    return *open_;
+    return absl::OkStatus();
   }
 
   const SearchContext& context_;
@@ -208,45 +209,9 @@ bool IsMostlyOutdated(const VectorPart& part) {
          std::max(part.rows(), part.loaded + part.changes) > 2 * part.loaded + kSpareRows();
 }
 
-}  // namespace
-
-size_t VectorPart::rows() const {
-  return chunks.empty() ? 0 : (chunks.size() - 1) * kChunkRows() + chunks.back()->versions.size();
-}
-
-size_t VectorPart::heap_bytes() const {
-  size_t total = 0;
-  for (const auto& chunk : chunks) total += chunk->heap_bytes();
-  return total;
-}
-
-void PageOutVectors(size_t heap_bytes_max, env::CacheFiles& files, VectorPartRef* part) {
-  size_t bytes = *part == nullptr ? 0 : (*part)->heap_bytes();
-  if (bytes <= heap_bytes_max) return;
-  auto moved = std::make_shared<VectorPart>(*std::exchange(*part, nullptr));
-  for (std::shared_ptr<const VectorChunk>& chunk : moved->chunks) {
-    if (bytes <= heap_bytes_max || chunk->heap_bytes() == 0) continue;
-    auto copy = std::make_shared<VectorChunk>(*chunk);
-    const auto arrays = std::tuple_cat(copy->codes.arrays(), std::tie(copy->versions));
-    if (!copy->mapping.PageOut(files, arrays).ok()) return;
-    GRAPHDB_COVER("shard.vectors_paged_out");
-    bytes -= std::exchange(chunk, std::move(copy))->heap_bytes();
-  }
-  *part = std::move(moved);
-}
-
-std::string VectorPartName(const v1::SearchNodes& search) {
-  std::string name(1, search.filter().relationships() ? 'r' : 'n');
-  PutBytes(&name, search.filter().label());
-  PutBytes(&name, search.vectors().property());
-  PutVarint64(&name, static_cast<uint64_t>(search.vectors().query_size()));
-  PutVarint64(&name, search.vectors().slots().first());
-  PutVarint64(&name, search.vectors().slots().last());
-  return name;
-}
-
-absl::StatusOr<v1::SearchResult> SearchVectors(const SearchContext& context,
-                                               const v1::SearchNodes& search, VectorPartRef* part) {
+absl::StatusOr<v1::SearchResult> SearchWithPart(const SearchContext& context,
+                                                const v1::SearchNodes& search,
+                                                VectorPartRef* part) {
   const std::string from(PositionOfCursor(search.from()));
   const VectorPart start{LineageOf(context.state), context.ts, from, false, {}};
   const VectorPart* const known = part->get();
@@ -272,6 +237,55 @@ absl::StatusOr<v1::SearchResult> SearchVectors(const SearchContext& context,
   if (now.loaded_to != kLoadedWhole) result.set_resume(CursorAt(kByElement, now.loaded_to));
   if (keeps && !skips) *part = std::make_shared<const VectorPart>(std::move(now));
   return result;
+}
+
+}  // namespace
+
+size_t VectorPart::rows() const {
+  return chunks.empty() ? 0 : (chunks.size() - 1) * kChunkRows() + chunks.back()->versions.size();
+}
+
+size_t VectorPart::heap_bytes() const {
+  size_t total = 0;
+  for (const auto& chunk : chunks) total += chunk->heap_bytes();
+  return total;
+}
+
+void PageOutVectors(size_t heap_bytes_max, env::CacheFiles& files, VectorPartRef* part) {
+  size_t bytes = *part == nullptr ? 0 : (*part)->heap_bytes();
+  if (bytes <= heap_bytes_max) return;
+  auto moved = std::make_shared<VectorPart>(*std::exchange(*part, nullptr));
+  env::Pager pager(files);
+  absl::Status added;
+  for (std::shared_ptr<const VectorChunk>& chunk : moved->chunks) {
+    if (!added.ok() || bytes <= heap_bytes_max || chunk->heap_bytes() == 0) continue;
+    const auto copy = std::make_shared<VectorChunk>(*chunk);
+    bytes -= std::exchange(chunk, copy)->heap_bytes();
+    added =
+        pager.Add(copy->mapping, std::tuple_cat(copy->codes.arrays(), std::tie(copy->versions)));
+  }
+  if (!pager.Finish().ok() || !added.ok()) return;
+  GRAPHDB_COVER("shard.vectors_paged_out");
+  *part = std::move(moved);
+}
+
+std::string VectorPartName(const v1::SearchNodes& search) {
+  std::string name(1, search.filter().relationships() ? 'r' : 'n');
+  PutBytes(&name, search.filter().label());
+  PutBytes(&name, search.vectors().property());
+  PutVarint64(&name, static_cast<uint64_t>(search.vectors().query_size()));
+  PutVarint64(&name, search.vectors().slots().first());
+  PutVarint64(&name, search.vectors().slots().last());
+  return name;
+}
+
+absl::StatusOr<v1::SearchResult> SearchVectors(const SearchContext& context,
+                                               const v1::SearchNodes& search, VectorPartRef* part) {
+  absl::StatusOr<v1::SearchResult> result = SearchWithPart(context, search, part);
+  if (!absl::IsDataLoss(result.status()) || *part == nullptr) return result;
+  // The damage may be in a chunk of the part, and the engine has the same vectors.
+  *part = nullptr;
+  return SearchWithPart(context, search, part);
 }
 
 }  // namespace graphdb::shard

@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "core/base/status_macros.h"
 #include "core/env/paged_array.h"
 #include "core/storage/image/archive.h"
 
@@ -48,11 +50,12 @@ class BlockTable {
   virtual Footprint footprint() const = 0;
   virtual bool settled() const = 0;
   virtual void Settle() = 0;
-  // Moves blocks to the files until at most `heap_max` bytes are left. Requires settled().
-  virtual absl::Status PageOut(env::CacheFiles& files, size_t heap_max) = 0;
+  // Gives blocks to the pager until at most `heap_max` bytes are left. Requires settled(). The
+  // table must not be used until the pager has finished, and must then be settled.
+  virtual absl::Status PageOut(env::Pager& pager, size_t heap_max) = 0;
 
-  // Write returns false if the block has been damaged in the files.
-  virtual bool Write(size_t i, Archive& out) const = 0;
+  // Write returns kDataLoss if the block has been damaged in the files.
+  virtual absl::Status Write(size_t i, Archive& out) const = 0;
   virtual void Read(size_t i, Archive& in) = 0;
 
  protected:
@@ -71,13 +74,16 @@ class Blocks final : public BlockTable {
   const T& operator[](size_t i) const { return *blocks_[i]; }
   const T* Find(size_t i) const { return i < blocks_.size() ? blocks_[i].get() : nullptr; }
 
-  T& Edit(size_t i) {
-    Stored& old = *blocks_[i];
-    if (old.changing) return old;
-    if (blocks_[i].use_count() > 1 || old.mapping.size() > 0) return Put(i, old);
-    BeginChange(i);
-    old.changing = true;
-    return old;
+  // kDataLoss if the block has been damaged in the files. It is called before a block is used to
+  // make its successor, which would otherwise carry the damage under a new checksum.
+  absl::Status Verify(size_t i) const {
+    return Find(i) == nullptr ? absl::OkStatus() : blocks_[i]->mapping.Verify();
+  }
+  // Requires a block there. It fails like Verify.
+  absl::StatusOr<T*> Edit(size_t i) {
+    if (blocks_[i]->changing) return blocks_[i].get();
+    GRAPHDB_RETURN_IF_ERROR(Verify(i));
+    return &Own(i);
   }
   T& Put(size_t i, T block) {
     if (i >= blocks_.size()) blocks_.resize(i + 1);
@@ -99,17 +105,15 @@ class Blocks final : public BlockTable {
     }
   }
   // It goes round, so that the blocks which were changed last tend to stay.
-  absl::Status PageOut(env::CacheFiles& files, size_t heap_max) override {
-    absl::Status status;
-    for (size_t left = size(); left > 0 && heap_ > heap_max && status.ok(); --left) {
+  absl::Status PageOut(env::Pager& pager, size_t heap_max) override {
+    for (size_t left = size(); left > 0 && heap_ > heap_max; --left) {
       const size_t i = hand_ < size() ? hand_ : 0;
       hand_ = i + 1;
       if (blocks_[i] == nullptr || blocks_[i]->mapping.size() > 0) continue;
-      Edit(i);
-      status = blocks_[i]->mapping.PageOut(files, blocks_[i]->arrays());
+      T& block = Own(i);
+      GRAPHDB_RETURN_IF_ERROR(pager.Add(blocks_[i]->mapping, block.arrays()));
     }
-    Settle();
-    return status;
+    return absl::OkStatus();
   }
 
   // Only the size, so that the blocks can follow in parts.
@@ -118,11 +122,11 @@ class Blocks final : public BlockTable {
     archive(count);
     if (archive.reads()) blocks_.resize(count);
   }
-  bool Write(size_t i, Archive& out) const override {
+  absl::Status Write(size_t i, Archive& out) const override {
     bool exists = blocks_[i] != nullptr;
     out(exists);
     if (exists) TransferBlock(*blocks_[i], out);
-    return !exists || blocks_[i]->mapping.IsIntact();
+    return Verify(i);
   }
   void Read(size_t i, Archive& in) override {
     bool exists = false;
@@ -144,6 +148,14 @@ class Blocks final : public BlockTable {
   }
   static void TransferBlock(T& block, Archive& archive) {
     std::apply(archive, std::tuple_cat(block.summary(), block.arrays()));
+  }
+  // Makes a settled block changeable, by copying it if it is shared or mapped.
+  T& Own(size_t i) {
+    Stored& old = *blocks_[i];
+    if (blocks_[i].use_count() > 1 || old.mapping.size() > 0) return Put(i, old);
+    BeginChange(i);
+    old.changing = true;
+    return old;
   }
   void BeginChange(size_t i) {
     changing_.push_back(i);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 
 namespace graphdb::image {
@@ -37,9 +38,7 @@ absl::StatusOr<std::string> ImageEncoder::Next() {
     return record;
   }
   for (; !cursor_.done() && record.size() < kImageRecordBytes(); cursor_.Next()) {
-    if (!cursor_.table().Write(cursor_.block(), out)) {
-      return absl::DataLossError("a block on disk does not match its checksum");
-    }
+    GRAPHDB_RETURN_IF_ERROR(cursor_.table().Write(cursor_.block(), out));
   }
   return record;
 }

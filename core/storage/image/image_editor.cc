@@ -55,7 +55,7 @@ absl::Status ImageEditor::Put(const PagedNode& node) {
   if (number == kNoNumber) {
     GRAPHDB_ASSIGN_OR_RETURN(number, nodes.Add(ElementId(node.id), set));
   } else if (set != before) {
-    nodes.Move(number, set);
+    GRAPHDB_RETURN_IF_ERROR(nodes.Move(number, set));
     if (set != kDeleted && !GRAPHDB_MUTANT("rule-R2.labels-of-ends")) {
       image_->relationships.NoteSet(number, set);
     }
@@ -123,14 +123,15 @@ absl::Status ImageEditor::CountEdit() {
 }
 
 absl::Status ImageEditor::Fit() {
-  while (!FitImage(space_, image_.get()).ok()) {
+  while (true) {
+    absl::Status fitted = FitImage(space_, image_.get());
+    if (!absl::IsResourceExhausted(fitted)) return fitted;
     GRAPHDB_COVER("image.column_dropped");
     image_->lacked_space = true;
     if (image_->node_properties.DropLargest()) continue;
     image_->relationship_properties.DropAll();
     return FitImage(space_, image_.get());
   }
-  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> ImageEditor::Step() {
@@ -139,7 +140,8 @@ absl::StatusOr<bool> ImageEditor::Step() {
     if (unlinked_[type].empty()) continue;
     if (!linker_)
       linker_.emplace(unlinked_[type], type, static_cast<Side>(linked_ % 2), image_.get());
-    if (linker_->Step()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool is_linked, linker_->Step());
+    if (is_linked) {
       linker_.reset();
       ++linked_;
     }

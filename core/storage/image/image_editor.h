@@ -8,8 +8,8 @@
 //
 // If neither the memory nor the files have space, columns are dropped: those of nodes first, the
 // largest one first. Errors: kResourceExhausted if the graph does not fit even so, and kDataLoss
-// for pages that are malformed or that have a relationship without its nodes. An editor is void
-// after an error.
+// for pages that are malformed or that have a relationship without its nodes, and for blocks that
+// the disk has lost or changed. An editor is void after an error.
 //
 // One thread at a time.
 #pragma once

@@ -1,10 +1,10 @@
 #include "core/storage/image/image_space.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/base/status_macros.h"
 
 namespace graphdb::image {
 namespace {
@@ -20,14 +20,19 @@ size_t BytesPerMove(const ImageSpace& space) {
 
 absl::Status MoveToFiles(size_t bytes, env::CacheFiles& files, GraphImage* image) {
   const TableTest is_on_heap = [](const BlockTable& table) { return table.footprint().heap > 0; };
-  for (BlockTable* const table : image->EditTables(is_on_heap)) {
+  const std::vector<BlockTable*> tables = image->EditTables(is_on_heap);
+  env::Pager pager(files);
+  absl::Status added;
+  for (BlockTable* const table : tables) {
     GRAPHDB_COVER("image.paged_out");
     const size_t heap = table->footprint().heap;
     const size_t share = std::min(heap, bytes);
-    GRAPHDB_RETURN_IF_ERROR(table->PageOut(files, heap - share));
+    if (added.ok()) added = table->PageOut(pager, heap - share);
     bytes -= share;
   }
-  return absl::OkStatus();
+  const absl::Status finished = pager.Finish();
+  for (BlockTable* const table : tables) table->Settle();
+  return finished.ok() ? added : finished;
 }
 
 }  // namespace
@@ -42,7 +47,8 @@ absl::Status FitImage(const ImageSpace& space, GraphImage* image) {
     return absl::ResourceExhaustedError(kTooLarge);
   }
   const size_t excess = used.memory() - space.memory_bytes;
-  const absl::Status moved = MoveToFiles(excess + BytesPerMove(space), *space.files, image);
+  absl::Status moved = MoveToFiles(excess + BytesPerMove(space), *space.files, image);
+  if (absl::IsDataLoss(moved)) return moved;
   if (moved.ok() || image->footprint().memory() <= space.memory_bytes) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat(kTooLarge, ", and ", moved.message()));
 }

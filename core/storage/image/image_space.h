@@ -18,6 +18,7 @@ struct ImageSpace {
 };
 
 // Also settles the tables. kResourceExhausted names the cause if the image still does not fit.
+// kDataLoss means that the disk has failed to store blocks.
 absl::Status FitImage(const ImageSpace& space, GraphImage* image);
 
 // An image that uses the files leaves half of its memory to those of their pages that are in use.

@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "absl/types/span.h"
+#include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 
 namespace graphdb::image {
@@ -101,7 +102,7 @@ void Linker::GatherRange() {
   });
 }
 
-bool Linker::Step() {
+absl::StatusOr<bool> Linker::Step() {
   if (next_ == end_) GatherRange();
   Adjacency& lists = image_.relationships.EditLists(type_, side_);
   const AdjacencyBlock empty{{(size_t{1} << image_.block_bits) + 1, 0}, {}, {}};
@@ -113,6 +114,7 @@ bool Linker::Step() {
     for (const ListChange& change : own) {
       if (!change.removes) lists.AddSet(image_.nodes.SetOf(change.node));
     }
+    GRAPHDB_RETURN_IF_ERROR(lists.blocks.Verify(next_));
     const AdjacencyBlock* const old = lists.blocks.Find(next_);
     lists.blocks.Put(next_, Merge(old != nullptr ? *old : empty, own));
     ++rebuilt;

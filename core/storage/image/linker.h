@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "core/storage/image/graph_image.h"
 
 namespace graphdb::image {
@@ -43,7 +44,7 @@ class Linker {
   Linker(const Unlinked& unlinked, TypeNumber type, Side side, GraphImage* image);
 
   // Rebuilds a few blocks of lists. Returns true when none is left.
-  bool Step();
+  absl::StatusOr<bool> Step();
 
  private:
   template <typename Visit>

@@ -97,21 +97,23 @@ absl::StatusOr<Number> NodeTable::Add(ElementId id, SetNumber set) {
     labels.last_block = blocks_.size();
     blocks_.Put(labels.last_block, NodeBlock());
   }
-  NodeBlock& block = blocks_.Edit(labels.last_block);
-  const auto node = static_cast<Number>(labels.last_block << block_bits_ | block.ids.size());
-  block.uniform = block.uniform && (block.sets.empty() || block.sets[0] == set);
-  block.ids.Append(id.value(), block_rows());
-  block.sets.Append(set, block_rows());
+  GRAPHDB_ASSIGN_OR_RETURN(NodeBlock* const block, blocks_.Edit(labels.last_block));
+  const auto node = static_cast<Number>(labels.last_block << block_bits_ | block->ids.size());
+  block->uniform = block->uniform && (block->sets.empty() || block->sets[0] == set);
+  block->ids.Append(id.value(), block_rows());
+  block->sets.Append(set, block_rows());
   ++labels.nodes;
   ++numbered_;
-  Index(id, node);
+  GRAPHDB_RETURN_IF_ERROR(Index(id, node));
   return node;
 }
 
-void NodeTable::Index(ElementId id, Number node) {
+absl::Status NodeTable::Index(ElementId id, Number node) {
   const uint64_t hash = IndexHash(id);
   const size_t place = PartOf(hash);
-  IndexPart& part = index_.Find(place) != nullptr ? index_.Edit(place) : index_.Put(place, {});
+  if (index_.Find(place) == nullptr) index_.Put(place, {});
+  GRAPHDB_ASSIGN_OR_RETURN(IndexPart* const edited, index_.Edit(place));
+  IndexPart& part = *edited;
   if (2 * ++part.used > part.nodes.size()) {
     PagedArray<Number> larger(std::max<size_t>(2 * part.nodes.size(), 2), kNoNumber);
     for (const Number old : part.nodes) {
@@ -120,10 +122,12 @@ void NodeTable::Index(ElementId id, Number node) {
     part.nodes = std::move(larger);
   }
   EnterByHash(hash, node, &part.nodes);
+  return absl::OkStatus();
 }
 
-void NodeTable::Move(Number node, SetNumber set) {
-  NodeBlock& block = blocks_.Edit(node >> block_bits_);
+absl::Status NodeTable::Move(Number node, SetNumber set) {
+  GRAPHDB_ASSIGN_OR_RETURN(NodeBlock* const edited, blocks_.Edit(node >> block_bits_));
+  NodeBlock& block = *edited;
   --Unshare(sets_[block.sets[RowOf(node)]]).nodes;
   ++Unshare(sets_[set]).nodes;
   block.sets.Set(RowOf(node), set);
@@ -131,6 +135,7 @@ void NodeTable::Move(Number node, SetNumber set) {
   const auto is_same = [set](SetNumber other) { return other == set; };
   block.uniform = is_same(block.sets[block.sets.size() - 1]) &&
                   std::all_of(block.sets.begin(), block.sets.end(), is_same);
+  return absl::OkStatus();
 }
 
 void NodeTable::UseColumns(SetNumber set, const ColumnNumbers& columns) {

@@ -64,7 +64,7 @@ class NodeTable {
   absl::StatusOr<SetNumber> SetFor(absl::string_view encoded);
   // Requires a new id.
   absl::StatusOr<Number> Add(ElementId id, SetNumber set);
-  void Move(Number node, SetNumber set);
+  absl::Status Move(Number node, SetNumber set);
   void UseColumns(SetNumber set, const ColumnNumbers& columns);
 
   // As in GraphImage.
@@ -88,7 +88,7 @@ class NodeTable {
   size_t RowOf(size_t number) const { return number & (block_rows() - 1); }
   const NodeBlock& BlockOf(Number node) const { return blocks_[node >> block_bits_]; }
   size_t PartOf(uint64_t hash) const;
-  void Index(ElementId id, Number node);
+  absl::Status Index(ElementId id, Number node);
 
   int block_bits_;
   Blocks<NodeBlock> blocks_;

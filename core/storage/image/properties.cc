@@ -50,6 +50,7 @@ void Properties::EditTables(TableTest wanted, std::vector<BlockTable*>* tables) 
 absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::string_view encoded,
                              ColumnNumbers* after) {
   after->clear();
+  absl::Status stored;
   const auto put = [&](absl::string_view key, absl::string_view value) {
     auto known = keys_->find(key);
     if (known == keys_->end()) {
@@ -59,27 +60,31 @@ absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::
       columns_.push_back(std::make_shared<PropertyColumn>(PropertyColumn{known->first, {}}));
     }
     after->push_back(known->second);
-    Set(known->second, element, ViewOfEncoded(value));
+    if (stored.ok()) stored = Set(known->second, element, ViewOfEncoded(value));
   };
   if (!encoded.empty()) GRAPHDB_RETURN_IF_ERROR(graph::ForEachEncodedProperty(encoded, put));
+  GRAPHDB_RETURN_IF_ERROR(stored);
   std::sort(after->begin(), after->end());
   if (before.empty() || GRAPHDB_MUTANT("rule-R2.removes-properties")) return absl::OkStatus();
   for (const uint16_t number : before) {
-    if (!std::binary_search(after->begin(), after->end(), number)) Set(number, element, {});
+    if (std::binary_search(after->begin(), after->end(), number)) continue;
+    GRAPHDB_RETURN_IF_ERROR(Set(number, element, {}));
   }
   return absl::OkStatus();
 }
 
-void Properties::Set(uint16_t number, Number element, const ValueView& value) {
-  if (column(number).dropped || At(column(number), element) == value) return;
-  if (value.bytes.size() > kImageValueBytes()) return Drop(number);
-  PropertyColumn& edited = Unshare(columns_[number]);
+absl::Status Properties::Set(uint16_t number, Number element, const ValueView& value) {
+  if (column(number).dropped || At(column(number), element) == value) return absl::OkStatus();
+  if (value.bytes.size() > kImageValueBytes()) {
+    Drop(number);
+    return absl::OkStatus();
+  }
+  Blocks<ValueBlock>& blocks = Unshare(columns_[number]).blocks;
   const size_t place = element >> block_bits_;
-  const ValueBlock* const old = edited.blocks.Find(place);
-  ValueBlock& block = old != nullptr
-                          ? edited.blocks.Edit(place)
-                          : edited.blocks.Put(place, ValueBlock(size_t{1} << block_bits_));
-  block.Set(RowOf(element), value);
+  if (blocks.Find(place) == nullptr) blocks.Put(place, ValueBlock(size_t{1} << block_bits_));
+  GRAPHDB_ASSIGN_OR_RETURN(ValueBlock* const block, blocks.Edit(place));
+  block->Set(RowOf(element), value);
+  return absl::OkStatus();
 }
 
 void Properties::Drop(size_t number) {

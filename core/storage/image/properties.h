@@ -67,7 +67,7 @@ class Properties {
   using Keys = std::map<std::string, uint16_t, std::less<>>;
 
   size_t RowOf(Number element) const { return element & ((Number{1} << block_bits_) - 1); }
-  void Set(uint16_t number, Number element, const ValueView& value);
+  absl::Status Set(uint16_t number, Number element, const ValueView& value);
   void Drop(size_t number);
 
   int block_bits_;

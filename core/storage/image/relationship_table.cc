@@ -73,11 +73,11 @@ absl::StatusOr<Number> RelationshipTable::Add(TypeNumber type, Number start, Num
   }
   if (start == end) Unshare(types_[type]).has_loops = true;
   const size_t place = types_[type]->last_block;
-  RelationshipBlock& block = blocks_.Edit(place);
-  const auto number = static_cast<Number>(place << block_bits_ | block.ids.size());
-  block.ids.Append(id.value(), block_rows());
-  block.nodes[kStart].Append(start, block_rows());
-  block.nodes[kEnd].Append(end, block_rows());
+  GRAPHDB_ASSIGN_OR_RETURN(RelationshipBlock* const block, blocks_.Edit(place));
+  const auto number = static_cast<Number>(place << block_bits_ | block->ids.size());
+  block->ids.Append(id.value(), block_rows());
+  block->nodes[kStart].Append(start, block_rows());
+  block->nodes[kEnd].Append(end, block_rows());
   ++live_;
   ++numbered_;
   return number;

@@ -16,7 +16,9 @@ constexpr Threshold kVectorPartsMax{"vector-cached-parts", 4096};
 }  // namespace
 
 shard::VectorPartRef VectorCache::Lend(const std::string& name) {
-  if (entries_.size() >= kVectorPartsMax()) Clear();
+  const uint64_t damages = files_ == nullptr ? 0 : files_->damages();
+  const bool is_damaged = std::exchange(damages_, damages) != damages;
+  if (is_damaged || entries_.size() >= kVectorPartsMax()) Clear();
   Entry& entry = entries_[name];
   entry.used = ++uses_;
   return entry.part;

@@ -25,7 +25,7 @@ class VectorCache {
   env::CacheFiles* files() const { return files_; }
   // The memory that the other parts leave.
   size_t RoomFor(const std::string& name) const;
-  // Null if it has none of that name.
+  // Null if it has none of that name. Damage in the files frees all parts (rule R5).
   shard::VectorPartRef Lend(const std::string& name);
   // Keeps `made` if it is not null and fits, and if no other search has replaced `lent` meanwhile.
   void TakeBack(const std::string& name, const shard::VectorPartRef& lent,
@@ -49,6 +49,7 @@ class VectorCache {
   std::map<std::string, Entry> entries_;
   uint64_t uses_ = 0;
   uint64_t schema_revision_ = 0;
+  uint64_t damages_ = 0;  // of the files, as of the last call of Lend
 };
 
 }  // namespace graphdb::txn

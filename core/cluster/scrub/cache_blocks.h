@@ -1,0 +1,18 @@
+// The scrub's check of the blocks that the read cache and the vector searches keep on disk
+// (rule R5). They are derived data, so damage there makes their users discard them, and does not
+// count against the node's replicas.
+//
+// Deterministic thread only. The blocks are read on workers.
+#pragma once
+
+#include <cstdint>
+
+#include "core/env/env.h"
+#include "core/env/task.h"
+
+namespace graphdb::cluster::scrub {
+
+// Returns the bytes that it has covered. A rate of 0 means no limit. `env` outlives the task.
+Task<uint64_t> VerifyCacheBlocks(env::Env* env, uint64_t bytes_per_second);
+
+}  // namespace graphdb::cluster::scrub
