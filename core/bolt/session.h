@@ -49,6 +49,7 @@ class SessionHost {
   virtual void Send(v1::ClientRequest request, Reply reply, Backlog backlog) = 0;
   virtual void After(Duration delay, absl::AnyInvocable<void()> callback) = 0;
   virtual Instant Now() const = 0;
+  virtual int64_t WallUnixMilliseconds() const = 0;
 };
 
 struct Received {
@@ -133,6 +134,7 @@ class Session : public std::enable_shared_from_this<Session> {
   State state_ = State::kNew;
   std::optional<v1::Credentials> credentials_;
   uint64_t sequence_ = 0;
+  uint64_t issued_unix_s_ = 0;  // of that sequence
   // Of the current transaction or auto-commit statement.
   std::string database_;
   NotificationFilter filter_;

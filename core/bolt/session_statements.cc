@@ -29,6 +29,8 @@ std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientReques
   request->set_session(options_.id);
   filter_ = filter_of_hello_.With(extra);
   request->set_sequence(++sequence_);
+  issued_unix_s_ = client::TimeOfIssue(host_.WallUnixMilliseconds());
+  request->set_issued_unix_s(issued_unix_s_);
   const bool read_only = Entry(extra, "mode").string_value() == "r";
   if (request->has_query()) request->mutable_query()->set_read_only(read_only);
   if (request->has_begin()) request->mutable_begin()->set_read_only(read_only);
@@ -217,6 +219,7 @@ bool Session::Commit() {
     request.mutable_commit();
     request.set_session(options_.id);
     request.set_sequence(sequence_);
+    request.set_issued_unix_s(issued_unix_s_);
     AddStep(&request);
     if (!GRAPHDB_MUTANT("bolt.settles-commit")) KeepForRetry(request);
     progress_.call = Send(std::move(request));

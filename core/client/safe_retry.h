@@ -25,6 +25,11 @@
 
 namespace graphdb::client {
 
+// Returns ClientRequest.issued_unix_s for a first attempt at this wall time.
+constexpr uint64_t TimeOfIssue(int64_t unix_ms) {
+  return unix_ms < 0 ? 0 : static_cast<uint64_t>(unix_ms / 1000);
+}
+
 // The refusals of a node after which a request that has had no effect is repeated. A request is
 // always repeated after OUTCOME_UNKNOWN and after a broken connection.
 enum class RepeatedRefusals : uint8_t {

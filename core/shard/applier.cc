@@ -16,6 +16,7 @@
 #include "core/shard/intents.h"
 #include "core/shard/live_side.h"
 #include "core/shard/retry_records.h"
+#include "core/shard/session_marks.h"
 #include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
@@ -426,9 +427,10 @@ void Applier::PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::st
   record.set_start_ts(txn.start_ts());
   record.set_commit_ts(commit_ts.value());
   record.set_result(result);
-  batch_->Put(DedupeKey(shard_, txn.session(), txn.sequence()), EncodeRecord(record));
-  batch_->Put(DedupeAgeKey(shard_, commit_ts, txn.session(), txn.sequence()),
-              std::string(1, kRecordFormat));
+  if (state_.cluster_version() >= kForgottenSessionsClusterVersion) {
+    record.set_issued_unix_s(txn.issued_unix_s());
+  }
+  PutResult(shard_, txn.session(), txn.sequence(), record, commit_ts, batch_);
   if (HasStream(state_)) recorder_.AddRetry(CommittedRetry(txn.session(), txn.sequence(), record));
 }
 
@@ -541,6 +543,12 @@ absl::Status Applier::Fence(const v1::Fence& fence) {
   GRAPHDB_ASSIGN_OR_RETURN(const bool forgotten, Forgotten(fence.session(), fence.sequence()));
   if (forgotten && !GRAPHDB_MUTANT("rule-T7.retention")) {
     GRAPHDB_COVER("shard.fence_beyond_retention");
+    result_->fence = v1::FENCE_UNKNOWN;
+    return absl::OkStatus();
+  }
+  if (SessionMarks(shard_, reader_, &state_, batch_).MayHaveForgotten(fence) &&
+      !GRAPHDB_MUTANT("rule-T7.forgotten-session")) {
+    GRAPHDB_COVER("shard.fence_of_forgotten_session");
     result_->fence = v1::FENCE_UNKNOWN;
     return absl::OkStatus();
   }

@@ -1,6 +1,5 @@
 // Ownership, floors and expiry: the part of Applier that keeps the shard's own state.
 #include <algorithm>
-#include <map>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -13,9 +12,10 @@
 #include "core/shard/applier.h"
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
+#include "core/shard/index/build.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
-#include "core/shard/retry_records.h"
+#include "core/shard/session_marks.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
@@ -125,6 +125,9 @@ absl::Status Applier::RaiseFloors(const v1::RaiseFloors& floors) {
   if (HasGarbageQueue()) {
     v1::CollectionState* const collection = state_.mutable_collection();
     collection->set_session_floor(std::max(collection->session_floor(), floors.session_floor()));
+    if (floors.has_marks()) {
+      SessionMarks(shard_, reader_, &state_, batch_).SetLimits(floors.marks());
+    }
     if (floors.has_clock()) {
       batch_->Put(RetentionClockKey(shard_), EncodeRecord(floors.clock()));
       const auto& steps = floors.clock().timestamps();
@@ -204,7 +207,7 @@ absl::Status Applier::DropFinishedRecords() {
 // Results and fences go together: as long as a retry is told what the first
 // attempt came to, that attempt is refused, however late it runs.
 absl::Status Applier::DropRequests() {
-  std::map<uint64_t, uint64_t> through;  // session -> highest sequence dropped
+  MarksBySession marks;
   for (const bool fences : {false, true}) {
     const storage::KeyRange ages = fences ? FenceAgeRange(shard_) : DedupeAgeRange(shard_);
     // The engine's tombstones of earlier drops lie below the head.
@@ -218,8 +221,12 @@ absl::Status Applier::DropRequests() {
       if (age.ts.value() >= state_.dedupe_floor()) break;
       batch_->Delete(std::string(it->key()));
       GRAPHDB_RETURN_IF_ERROR(fences ? DropFence(age) : DropDedupe(age));
-      uint64_t& last = through[age.session];
-      last = std::max(last, age.sequence);
+      GRAPHDB_ASSIGN_OR_RETURN(const auto entry, DecodeRecord<v1::AgeRecord>("age", it->value()));
+      v1::DroppedRecord mark;
+      mark.set_sequence(age.sequence);
+      mark.set_issued_unix_s(entry.issued_unix_s());
+      mark.set_held(fences);
+      MergeMark(mark, &marks[age.session]);
       head = age.ts.value();
     }
     GRAPHDB_RETURN_IF_ERROR(it->status());
@@ -229,7 +236,7 @@ absl::Status Applier::DropRequests() {
     v1::CollectionState* const heads = state_.mutable_collection();
     fences ? heads->set_fence_head(head) : heads->set_result_head(head);
   }
-  return UpdateSessionMarks(shard_, reader_, through, &state_, batch_);
+  return SessionMarks(shard_, reader_, &state_, batch_).Update(marks);
 }
 
 absl::Status Applier::DropDedupe(const RequestAge& age) {

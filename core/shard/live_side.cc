@@ -218,7 +218,7 @@ absl::StatusOr<bool> LiveSide::Apply(const v1::ApplyCopy& copy) {
       }));
   GRAPHDB_RETURN_IF_ERROR(recorder.Finish().status());
   const Timestamp age(std::max(copy.age(), live->highest()));
-  GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, batch_));
+  GRAPHDB_RETURN_IF_ERROR(StoreRetryRecords(shard_, reader_, copy, age, state_, batch_));
   return true;
 }
 

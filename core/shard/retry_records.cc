@@ -13,16 +13,13 @@
 #include "core/base/threshold.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
+#include "core/shard/session_marks.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
 namespace {
 
 constexpr Threshold kPageBytesMax{"retry-page-bytes", 1u << 20};
-// Marks are examined in a cycle, so they need no table of ages. At this ratio of examined to
-// written marks, at most about a quarter of the stored ones have expired.
-constexpr size_t kMarksExaminedPerMark = 4;
-constexpr size_t kMarksExaminedMin = 64;
 
 struct Table {
   v1::RetryRecord::Kind kind;
@@ -60,21 +57,35 @@ absl::StatusOr<v1::RetryRecord> Decode(v1::RetryRecord::Kind kind, absl::string_
     return FencedRetry(session, sequence, record);
   }
   GRAPHDB_ASSIGN_OR_RETURN(const auto record, DecodeRecord<v1::DroppedRecord>("dropped", value));
-  return RetryOf(kind, session, record.sequence());
+  v1::RetryRecord mark = RetryOf(kind, session, record.sequence());
+  mark.set_issued_unix_s(record.issued_unix_s());
+  mark.set_held(record.held());
+  return mark;
+}
+
+absl::Status ListForgotten(ShardId shard, const env::KvReader& reader,
+                           v1::ShardControlReply* reply) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto state,
+                           GetRecord<v1::ShardStateRecord>(reader, "state", StateKey(shard)));
+  v1::RetryRecord floors = RetryOf(v1::RetryRecord::FORGOTTEN, 0, 0);
+  if (state.has_value()) *floors.mutable_forgotten() = ForgottenBy(*state);
+  if (floors.forgotten().ByteSizeLong() != 0) *reply->add_retries() = std::move(floors);
+  return absl::OkStatus();
 }
 
 // The record has no start timestamp: that of the other side could equal one of this side.
 absl::Status StoreResult(ShardId shard, const env::KvReader& reader, const v1::RetryRecord& retry,
-                         Timestamp age, env::KvBatch* batch) {
+                         Timestamp age, uint32_t cluster_version, env::KvBatch* batch) {
   const std::string key = DedupeKey(shard, retry.session(), retry.sequence());
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> stored, reader.Get(key));
   if (stored.has_value()) return absl::OkStatus();
   v1::DedupeRecord record;
   record.set_commit_ts(retry.commit_ts());
   record.set_result(retry.result());
-  batch->Put(key, EncodeRecord(record));
-  batch->Put(DedupeAgeKey(shard, age, retry.session(), retry.sequence()),
-             std::string(1, kRecordFormat));
+  if (cluster_version >= kForgottenSessionsClusterVersion) {
+    record.set_issued_unix_s(retry.issued_unix_s());
+  }
+  PutResult(shard, retry.session(), retry.sequence(), record, age, batch);
   return absl::OkStatus();
 }
 
@@ -96,46 +107,6 @@ absl::Status StoreFence(ShardId shard, const env::KvReader& reader,
   return absl::OkStatus();
 }
 
-absl::Status StoreMark(ShardId shard, const env::KvReader& reader, uint64_t session,
-                       uint64_t sequence, env::KvBatch* batch) {
-  const std::string key = DroppedKey(shard, session);
-  GRAPHDB_ASSIGN_OR_RETURN(const auto stored, GetRecord<v1::DroppedRecord>(reader, "dropped", key));
-  if (stored.has_value() && stored->sequence() >= sequence) return absl::OkStatus();
-  v1::DroppedRecord record;
-  record.set_sequence(sequence);
-  batch->Put(key, EncodeRecord(record));
-  return absl::OkStatus();
-}
-
-absl::Status ExpireMarks(ShardId shard, const env::KvReader& reader,
-                         const std::map<uint64_t, uint64_t>& renewed, v1::ShardStateRecord* state,
-                         env::KvBatch* batch) {
-  v1::CollectionState* const collection = state->mutable_collection();
-  const std::string begin = DroppedKey(shard, collection->next_session());
-  const std::unique_ptr<env::KvIterator> it =
-      reader.Iterate(begin, DroppedKey(shard, UINT64_MAX) + '\0');
-  collection->clear_next_session();
-  size_t left = kMarksExaminedMin + kMarksExaminedPerMark * renewed.size();
-  for (; it->Valid(); it->Next(), --left) {
-    if (it->key().size() != begin.size()) return absl::DataLossError("dropped: malformed key");
-    const uint64_t session = LoadBig64(it->key().data() + begin.size() - sizeof(uint64_t));
-    if (left == 0) {
-      collection->set_next_session(session);
-      break;
-    }
-    if (renewed.contains(session) && !GRAPHDB_MUTANT("rule-T7.mark-renewed")) continue;
-    GRAPHDB_ASSIGN_OR_RETURN(auto mark, DecodeRecord<v1::DroppedRecord>("dropped", it->value()));
-    if (mark.age() == 0) {
-      // It dates from an earlier cluster version, or a migration has copied it.
-      mark.set_age(state->dedupe_floor());
-      batch->Put(std::string(it->key()), EncodeRecord(mark));
-    } else if (mark.age() < collection->session_floor()) {
-      batch->Delete(std::string(it->key()));
-    }
-  }
-  return it->status();
-}
-
 }  // namespace
 
 v1::RetryRecord CommittedRetry(uint64_t session, uint64_t sequence,
@@ -143,6 +114,7 @@ v1::RetryRecord CommittedRetry(uint64_t session, uint64_t sequence,
   v1::RetryRecord retry = RetryOf(v1::RetryRecord::COMMITTED, session, sequence);
   retry.set_commit_ts(record.commit_ts());
   retry.set_result(record.result());
+  retry.set_issued_unix_s(record.issued_unix_s());
   return retry;
 }
 
@@ -176,51 +148,48 @@ absl::Status ListRetryRecords(ShardId shard, const env::KvReader& reader,
     }
     GRAPHDB_RETURN_IF_ERROR(it->status());
   }
-  return absl::OkStatus();
+  return ListForgotten(shard, reader, reply);
 }
 
 absl::Status StoreRetryRecords(ShardId shard, const env::KvReader& reader,
-                               const v1::ApplyCopy& copy, Timestamp age, env::KvBatch* batch) {
+                               const v1::ApplyCopy& copy, Timestamp age,
+                               v1::ShardStateRecord* state, env::KvBatch* batch) {
   // The reader does not show this batch, so the records of one request are merged first.
   std::map<std::pair<uint64_t, uint64_t>, uint32_t> attempts;
-  std::map<uint64_t, uint64_t> marks;
+  MarksBySession marks;
+  SessionMarks stored(shard, reader, state, batch);
   for (const v1::RetryRecord& retry : copy.retries()) {
     if (retry.kind() == v1::RetryRecord::COMMITTED && !GRAPHDB_MUTANT("rule-M4.carries-results")) {
-      GRAPHDB_RETURN_IF_ERROR(StoreResult(shard, reader, retry, age, batch));
+      GRAPHDB_RETURN_IF_ERROR(
+          StoreResult(shard, reader, retry, age, state->cluster_version(), batch));
     }
     if (retry.kind() == v1::RetryRecord::FENCED && !GRAPHDB_MUTANT("rule-M4.carries-fences")) {
       uint32_t& attempt = attempts[{retry.session(), retry.sequence()}];
       attempt = std::max(attempt, retry.attempt());
     }
     if (retry.kind() == v1::RetryRecord::DROPPED && !GRAPHDB_MUTANT("rule-M4.carries-marks")) {
-      uint64_t& sequence = marks[retry.session()];
-      sequence = std::max(sequence, retry.sequence());
+      v1::DroppedRecord mark;
+      mark.set_sequence(retry.sequence());
+      mark.set_issued_unix_s(retry.issued_unix_s());
+      mark.set_held(retry.held());
+      MergeMark(mark, &marks[retry.session()]);
+    }
+    if (retry.kind() == v1::RetryRecord::FORGOTTEN && !GRAPHDB_MUTANT("rule-M4.carries-floors")) {
+      stored.Import(retry.forgotten());
     }
   }
   for (const auto& [request, attempt] : attempts) {
     GRAPHDB_RETURN_IF_ERROR(StoreFence(shard, reader, request, attempt, age, batch));
   }
-  for (const auto& [session, sequence] : marks) {
-    GRAPHDB_RETURN_IF_ERROR(StoreMark(shard, reader, session, sequence, batch));
-  }
-  return absl::OkStatus();
+  return stored.Import(marks);
 }
 
-absl::Status UpdateSessionMarks(ShardId shard, const env::KvReader& reader,
-                                const std::map<uint64_t, uint64_t>& through,
-                                v1::ShardStateRecord* state, env::KvBatch* batch) {
-  const bool expire = state->cluster_version() >= kGarbageQueueClusterVersion;
-  for (const auto& [session, sequence] : through) {
-    const std::string key = DroppedKey(shard, session);
-    GRAPHDB_ASSIGN_OR_RETURN(const auto before,
-                             GetRecord<v1::DroppedRecord>(reader, "dropped", key));
-    v1::DroppedRecord record;
-    record.set_sequence(std::max(sequence, before.has_value() ? before->sequence() : 0));
-    if (expire) record.set_age(state->dedupe_floor());
-    batch->Put(key, EncodeRecord(record));
-  }
-  if (!expire || state->dedupe_floor() == 0) return absl::OkStatus();
-  return ExpireMarks(shard, reader, through, state, batch);
+void PutResult(ShardId shard, uint64_t session, uint64_t sequence, const v1::DedupeRecord& record,
+               Timestamp age, env::KvBatch* batch) {
+  batch->Put(DedupeKey(shard, session, sequence), EncodeRecord(record));
+  v1::AgeRecord entry;
+  entry.set_issued_unix_s(record.issued_unix_s());
+  batch->Put(DedupeAgeKey(shard, age, session, sequence), EncodeRecord(entry));
 }
 
 }  // namespace graphdb::shard

@@ -1,12 +1,10 @@
 // Carries what a shard knows about clients' requests to the other side of a live migration, so that
-// a write that is retried across a cutover takes effect once (rules T7 and M4), and keeps the marks
-// of the sessions whose results have been dropped.
+// a write that is retried across a cutover takes effect once (rules T7 and M4).
 //
 // Pure functions over a reader or a batch. Deterministic thread only.
 #pragma once
 
 #include <cstdint>
-#include <map>
 
 #include "absl/status/status.h"
 #include "core/base/ids.h"
@@ -19,18 +17,19 @@ v1::RetryRecord CommittedRetry(uint64_t session, uint64_t sequence, const v1::De
 v1::RetryRecord FencedRetry(uint64_t session, uint64_t sequence, const v1::FenceRecord& record);
 
 // Fills `retries` and `retries_after` of the reply. Results and fences come before the marks that
-// they leave when they are dropped, so a listing that spans a drop has one or the other.
+// they leave when they are dropped, and marks come before the floors that replace them, so a
+// listing that spans a drop has one or the other.
 absl::Status ListRetryRecords(ShardId shard, const env::KvReader& reader,
                               const v1::ListRetries& page, v1::ShardControlReply* reply);
 
-// Stores the records of `copy` as if they had been written at `age`. Stored records only grow.
+// Stores the records of `copy` as if they had been written at `age`. Stored records only grow. The
+// caller stores `state`.
 absl::Status StoreRetryRecords(ShardId shard, const env::KvReader& reader,
-                               const v1::ApplyCopy& copy, Timestamp age, env::KvBatch* batch);
+                               const v1::ApplyCopy& copy, Timestamp age,
+                               v1::ShardStateRecord* state, env::KvBatch* batch);
 
-// Marks each session of `through` as dropped up to its sequence. From cluster version 10, it also
-// examines a proportionate number of other marks, and removes those below the session floor.
-absl::Status UpdateSessionMarks(ShardId shard, const env::KvReader& reader,
-                                const std::map<uint64_t, uint64_t>& through,
-                                v1::ShardStateRecord* state, env::KvBatch* batch);
+// Stores the result of a request, to be dropped when the dedupe floor passes `age`.
+void PutResult(ShardId shard, uint64_t session, uint64_t sequence, const v1::DedupeRecord& record,
+               Timestamp age, env::KvBatch* batch);
 
 }  // namespace graphdb::shard

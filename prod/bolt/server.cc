@@ -66,6 +66,7 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
   void NoteLoggedIn(bool logged_in) override { connection_->NoteLoggedIn(logged_in); }
   void Close() override { connection_->CloseAfterWrites(); }
   Instant Now() const override { return options_.clock->Monotonic(); }
+  int64_t WallUnixMilliseconds() const override { return options_.clock->WallUnixMilliseconds(); }
   void After(Duration delay, absl::AnyInvocable<void()> callback) override {
     options_.loop->After(delay, "bolt.settle", std::move(callback));
   }

@@ -16,14 +16,20 @@ std::string SequenceText(uint32_t sequence) {
   return sequence == 1 ? "" : absl::StrFormat("%08x", sequence);
 }
 
+uint32_t Checksum(const RequestId& id, const std::string& statement,
+                  const v1::MapValue& parameters) {
+  return Crc32c(absl::StrCat(id.dated ? "dated " : "", id.session, " ", id.issued_unix_s, " ",
+                             statement.size(), " ", statement, parameters.SerializeAsString(),
+                             SequenceText(id.sequence)));
+}
+
 }  // namespace
 
 RequestId RequestId::Make(uint64_t session, uint32_t sequence, uint32_t issued_unix_s,
                           const std::string& statement, const v1::MapValue& parameters) {
-  return {session, issued_unix_s,
-          Crc32c(absl::StrCat(session, " ", issued_unix_s, " ", statement.size(), " ", statement,
-                              parameters.SerializeAsString(), SequenceText(sequence))),
-          sequence};
+  RequestId id{.session = session, .issued_unix_s = issued_unix_s, .sequence = sequence};
+  id.checksum = Checksum(id, statement, parameters);
+  return id;
 }
 
 absl::StatusOr<RequestId> RequestId::Parse(const std::string& text, const std::string& statement,
@@ -38,8 +44,8 @@ absl::StatusOr<RequestId> RequestId::Parse(const std::string& text, const std::s
         absl::StrCat("--request-id: got '", text,
                      "', expected the 32 hexadecimal digits that `exec` printed (40 in a script)"));
   }
-  if (Make(id.session, id.sequence, id.issued_unix_s, statement, parameters).checksum !=
-      id.checksum) {
+  id.dated = Checksum(id, statement, parameters) == id.checksum;
+  if (Checksum(id, statement, parameters) != id.checksum) {
     return absl::InvalidArgumentError(
         "--request-id: the id is mistyped, or it was issued for a different statement or different "
         "parameters; repeat the original command unchanged");
@@ -53,7 +59,8 @@ std::string RequestId::ToString() const {
 }
 
 uint32_t RequestId::AttemptAt(int64_t now_unix_ms) const {
-  constexpr int64_t kMillisecondsPerAttempt = 5;  // the client's shortest backoff
+  // The client's shortest backoff. Nodes infer a retry's age from it (shard::AttemptShowsAge).
+  constexpr int64_t kMillisecondsPerAttempt = 5;
   const int64_t elapsed_ms = now_unix_ms - int64_t{issued_unix_s} * 1000;
   return static_cast<uint32_t>(
       std::clamp<int64_t>(elapsed_ms / kMillisecondsPerAttempt, 1, INT32_MAX));

@@ -26,7 +26,7 @@ std::optional<std::string> StopWrite(client::Client* client, const InterruptedWr
   if (HasWord(head, "index") || HasWord(head, "constraint")) {
     return "A change of an index or constraint goes on once it has begun; see SHOW INDEXES.\n";
   }
-  client->ResumeWrite(write.session, write.sequence, write.attempt);
+  client->ResumeWrite(write.session, write.sequence, write.attempt, write.issued_unix_s);
   const absl::StatusOr<client::QueryResult> result = client->Query(kEmptyWrite, {}, false);
   if (!result.ok()) return std::nullopt;
   const bool committed = result->counters.ByteSizeLong() != 0 || !result->columns.empty();

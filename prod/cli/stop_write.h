@@ -16,6 +16,7 @@ struct InterruptedWrite {
   uint64_t session = 0;
   uint64_t sequence = 0;
   uint32_t attempt = 0;  // above those made so far
+  uint64_t issued_unix_s = 0;
 };
 
 // Returns a line for the user, or nothing if the outcome stays unknown. `text` is the statement.

@@ -116,6 +116,11 @@ Instant Client::Now() const {
                                       .count());
 }
 
+uint64_t Client::WallUnixSeconds() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return TimeOfIssue(std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+}
+
 void Client::Wait(Instant deadline) {
   // Half fixed, half by chance, so that clients don't come back in step.
   const Duration jitter = random_.UniformDuration(backoff_ / 2 + Duration::Nanoseconds(1));
@@ -156,11 +161,18 @@ void Client::Identify(v1::ClientRequest* request, bool write) {
     request->mutable_credentials()->set_password(options_.password);
   }
   if (!write) return;
+  const std::optional<uint64_t> issued = std::exchange(next_issued_unix_s_, std::nullopt);
   const std::optional<Resume> resume = std::exchange(resume_, std::nullopt);
-  request->set_session(resume.has_value() ? resume->session : session_);
-  request->set_sequence(resume.has_value() ? resume->sequence : ++sequence_);
+  if (!resume.has_value()) {
+    ++sequence_;
+    issued_unix_s_ = issued.value_or(WallUnixSeconds());
+  }
+  const Resume identity = resume.value_or(Resume{session_, sequence_, 0, issued_unix_s_});
+  request->set_session(identity.session);
+  request->set_sequence(identity.sequence);
   request->set_retry(resume.has_value());
-  request->set_attempt(resume.has_value() ? resume->attempt : 0);
+  request->set_attempt(identity.attempt);
+  request->set_issued_unix_s(identity.issued_unix_s);
 }
 
 absl::Status Client::Call(v1::ClientRequest request, bool write,

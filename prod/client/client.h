@@ -120,12 +120,21 @@ class Client {
   // returned; otherwise it is cancelled and the request runs once. `attempt` must exceed the number
   // of attempts made so far. The writes of a session are numbered from 1.
   void ResumeWrite(uint64_t session, uint64_t sequence, uint32_t attempt) {
-    resume_ = Resume{session, sequence, attempt};
+    const bool own = session == session_ && sequence == sequence_;
+    ResumeWrite(session, sequence, attempt, own ? issued_unix_s_ : 0);
   }
+  // The same with the write's issued_unix_s(). With 0, a cluster that has forgotten sessions may
+  // leave the outcome unknown although the write has not committed.
+  void ResumeWrite(uint64_t session, uint64_t sequence, uint32_t attempt, uint64_t issued_unix_s) {
+    resume_ = Resume{session, sequence, attempt, issued_unix_s};
+  }
+  // Sets the next write's time of issue, for a caller that records it before the write is sent.
+  void SetNextTimeOfIssue(uint64_t unix_s) { next_issued_unix_s_ = unix_s; }
 
   const CallStats& stats() const { return stats_; }
   uint64_t session() const { return session_; }
-  uint64_t sequence() const { return sequence_; }  // of the last write
+  uint64_t sequence() const { return sequence_; }            // of the last write
+  uint64_t issued_unix_s() const { return issued_unix_s_; }  // likewise
 
  private:
   friend class Transaction;
@@ -134,7 +143,10 @@ class Client {
     uint64_t session = 0;
     uint64_t sequence = 0;
     uint32_t attempt = 0;
+    uint64_t issued_unix_s = 0;
   };
+
+  static uint64_t WallUnixSeconds();
 
   static absl::StatusOr<v1::ClientRequest> QueryOf(absl::string_view text, v1::MapValue parameters,
                                                    bool read_only);
@@ -158,6 +170,8 @@ class Client {
   Random random_;
   const uint64_t session_;
   uint64_t sequence_ = 0;
+  uint64_t issued_unix_s_ = 0;
+  std::optional<uint64_t> next_issued_unix_s_;
   std::optional<Resume> resume_;
   std::vector<std::string> addresses_;
   size_t current_ = 0;

@@ -39,12 +39,16 @@ bool IsRetryable(const absl::Status& status) {
 
 Transaction::Transaction(Client* client, std::string address, const TransactionOptions& options,
                          Attempt* attempt)
-    : client_(client), address_(std::move(address)), session_(client->random_.Next() | 1) {
+    : client_(client),
+      address_(std::move(address)),
+      session_(client->random_.Next() | 1),
+      issued_unix_s_(Client::WallUnixSeconds()) {
   v1::ClientRequest request;
   request.mutable_begin()->set_read_only(options.read_only || !options.at.empty());
   request.set_at(options.at);
   request.set_session(session_);
   request.set_sequence(1);
+  request.set_issued_unix_s(issued_unix_s_);
   request.set_timeout_ms(
       static_cast<uint32_t>(std::clamp<int64_t>(options.timeout.milliseconds(), 1, UINT32_MAX)));
   client_->Identify(&request, /*write=*/false);
@@ -146,7 +150,7 @@ absl::StatusOr<uint64_t> Transaction::Commit() {
   const Attempt attempt = Send(request, take);
   Release();
   if (wrote_ && WhatNext(attempt, /*write=*/true) == Next::kSettle) {
-    client_->ResumeWrite(session_, 1, 1);
+    client_->ResumeWrite(session_, 1, 1, issued_unix_s_);
     GRAPHDB_RETURN_IF_ERROR(client_->Call(std::move(request), /*write=*/true, take));
   } else {
     GRAPHDB_RETURN_IF_ERROR(StatusOf(attempt));

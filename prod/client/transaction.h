@@ -48,6 +48,7 @@ class Transaction {
   Client* const client_;
   const std::string address_;
   const uint64_t session_;
+  const uint64_t issued_unix_s_;
   std::string id_;
   uint64_t steps_ = 0;
   bool open_ = false;

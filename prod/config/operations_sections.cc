@@ -75,6 +75,7 @@ void ReadOperationsSections(const YamlSection& root, Config* config) {
               &config->txn.dedupe_retention_seconds);
   txn.Seconds("session_retention", kTxnRetentionSecondsMin, kRetentionSecondsMax,
               &config->txn.session_retention_seconds);
+  txn.Integer("expired_sessions_max", 0, 100'000'000, &config->txn.expired_sessions_max);
   ReadBackup(root.Section("backup"), &config->backup);
   ReadScrub(root.Section("scrub"), &config->scrub);
   root.Section("upgrade").Boolean("hold", &config->holds_upgrade);

@@ -12,6 +12,7 @@ v1::ClientRequest WithOptions(const v1::WriteOptions& options) {
   request.set_sequence(options.sequence());
   request.set_retry(options.retry());
   request.set_attempt(options.attempt());
+  request.set_issued_unix_s(options.issued_unix_s());
   return request;
 }
 

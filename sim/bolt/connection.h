@@ -21,6 +21,7 @@
 #include "core/bolt/inbox.h"
 #include "core/bolt/session.h"
 #include "sim/env/event_loop.h"
+#include "sim/env/sim_clock.h"
 
 namespace graphdb::sim {
 
@@ -66,6 +67,9 @@ class BoltConnection final : public bolt::SessionHost,
   void Send(v1::ClientRequest request, bolt::Reply reply, bolt::Backlog backlog) override;
   void After(Duration delay, absl::AnyInvocable<void()> callback) override;
   Instant Now() const override { return Instant() + loop_.now(); }
+  int64_t WallUnixMilliseconds() const override {
+    return ClockModel().wall_unix_ms_at_start + loop_.now().milliseconds();
+  }
 
   void TakeHandshake(absl::string_view* bytes);
   void Pump();

@@ -10,6 +10,7 @@
 #include "sim/bolt/client.h"
 #include "sim/bolt/dialogue_client.h"
 #include "sim/client/operator.h"
+#include "sim/env/sim_clock.h"
 #include "sim/model/batches.h"
 
 namespace graphdb::sim {
@@ -95,6 +96,8 @@ void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
   const uint32_t anonymous_ppm = world().options().clients.anonymous_ppm;
   const bool anonymous =
       policy.anonymous || (may_fail && op.write && Happens(ChoiceKind::kAnonymous, anonymous_ppm));
+  request_.clear_issued_unix_s();
+  if (op.write) IssueWrite(may_fail);
   request_.set_session(anonymous ? 0 : session_);
   const bool has_dialogue = !op.dialogue.messages.empty();
   request_.set_sequence(op.write && !anonymous && !op.over_bolt && !has_dialogue ? ++sequence_ : 0);
@@ -120,6 +123,20 @@ void Session::Open(const PlannedOp& op, SessionPolicy policy, Done done) {
   }
   const bool another = rng_.Chance(1, 8);
   TurnTo(another ? rng_.Below(gateways_.size()) : 0);
+}
+
+void Session::IssueWrite(bool faulty) {
+  const ClientFaults& faults = world().options().clients;
+  const auto chance = [this](uint32_t ppm) { return ppm != 0 && rng_.Chance(ppm, 1'000'000); };
+  if (faulty && chance(faults.new_session_ppm)) {
+    session_ += uint64_t{1} << 32;
+    sequence_ = 0;
+  }
+  if (faults.dated_ppm == 0 || (faulty && !chance(faults.dated_ppm))) return;
+  const int64_t offset_max = faulty ? faults.clock_offset_max.milliseconds() : 0;
+  request_.set_issued_unix_s(client::TimeOfIssue(ClockModel().wall_unix_ms_at_start +
+                                                 world().now().milliseconds() +
+                                                 rng_.Between(-offset_max, offset_max)));
 }
 
 void Session::Run(const PlannedOp& op, SessionPolicy policy, Done done) {

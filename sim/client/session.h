@@ -82,6 +82,8 @@ class Session {
   bool Sometimes(uint32_t percent);
   // Whether the client behaves unlike others, now.
   bool Happens(ChoiceKind kind, uint32_t ppm);
+  // Chooses the session and the time of issue of a write. `faulty`: as RunOptions::clients says.
+  void IssueWrite(bool faulty);
   void Attempt();
   void RunOverBolt();
   void RunDialogue(const BoltDialogue& dialogue);
@@ -101,7 +103,7 @@ class Session {
 
   Gateways gateways_;
   const uint32_t client_;
-  const uint64_t session_;
+  uint64_t session_;
   Random rng_;
   SessionCounters& counters_;
   NodeId gateway_;

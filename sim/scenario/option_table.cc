@@ -152,6 +152,9 @@ constexpr Option kTable[] = {
     Clients<&ClientFaults::tardy_ppm>("tardy", Unit::kRate, 0, kMillion),
     Clients<&ClientFaults::tardy_max>("tardy-max", Unit::kTime, 1, kHour),
     Clients<&ClientFaults::anonymous_ppm>("anonymous", Unit::kRate, 0, kMillion),
+    Clients<&ClientFaults::new_session_ppm>("new-session", Unit::kRate, 0, kMillion),
+    Clients<&ClientFaults::dated_ppm>("dated", Unit::kRate, 0, kMillion),
+    Clients<&ClientFaults::clock_offset_max>("clock-offset", Unit::kTime, 0, kHour),
     Clients<&ClientFaults::stepwise_ppm>("stepwise", Unit::kRate, 0, kMillion),
 
     Disk<&DiskFaults::latency_min>("latency-min", Unit::kTime, 0, kHour),
@@ -207,6 +210,8 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::commit_attempts_max>("commit-attempts", 1, kAny32),
     Node<&NodeKnobs::dedupe_retention_periods>("dedupe-retention", 1, kAny32),
     Node<&NodeKnobs::version_retention_periods>("version-retention", 1, kAny32),
+    Node<&NodeKnobs::session_retention_periods>("session-retention", 1, kAny32),
+    Node<&NodeKnobs::expired_sessions_max>("expired-sessions", 0, kAny32),
     Node<&NodeKnobs::collect_entries_max>("collect-entries", 1, kAny32),
     Node<&NodeKnobs::oracle_bound_window>("bound-window", 1, kAny32),
     Node<&NodeKnobs::id_block>("id-block", 1, kAny32),

@@ -49,6 +49,8 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.rows_per_response = knobs.rows_per_response;
   tuning.commit_attempts_max = knobs.commit_attempts_max;
   tuning.dedupe_retention_periods = knobs.dedupe_retention_periods;
+  tuning.session_retention_periods = knobs.session_retention_periods;
+  tuning.expired_sessions_max = knobs.expired_sessions_max;
   tuning.version_retention_periods = knobs.version_retention_periods;
   tuning.collect_entries_max = knobs.collect_entries_max;
   tuning.oracle_bound_window = knobs.oracle_bound_window;

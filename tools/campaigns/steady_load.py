@@ -34,7 +34,8 @@ EMPTY_TABLES_MIB_MAX = 4
 
 # The caches are small, so that they are full after the first minutes.
 CONFIG: Sections = {
-    "txn": {"version_retention": "40s", "dedupe_retention": "40s", "session_retention": "80s"},
+    "txn": {"version_retention": "40s", "dedupe_retention": "40s", "session_retention": "80s",
+            "expired_sessions_max": 100},
     "history": {"retention": "30s", "changes_retention": "60s"},
     "storage": {"block_cache": "16MiB", "node_cache": "8MiB", "write_buffer": "8MiB"},
     "query": {"read_cache": "16MiB"}}

@@ -82,6 +82,7 @@ class TestHost final : public SessionHost {
     timers_.push_back(std::move(callback));
   }
   Instant Now() const override { return {}; }
+  int64_t WallUnixMilliseconds() const override { return 7'000; }
 
   Dechunker dechunker_;
   std::string sent_;

@@ -34,6 +34,8 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.txn_life_periods = options.txn_life_periods;
   out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
   out.session_retention_periods = options.tuning.session_retention_periods;
+  out.expired_sessions_max = options.tuning.expired_sessions_max;
+  out.wall_unix_ms = [&env] { return env.clock.WallUnixMilliseconds(); };
   out.version_retention_periods = options.tuning.version_retention_periods;
   out.read_floor_max = [&router] {
     const v1::MetaStateView* const meta = router.KnownMeta();

@@ -23,6 +23,7 @@
 #include "core/graph/schema_rules.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
+#include "core/shard/session_marks.h"
 #include "core/txn/client/moved.h"
 #include "core/txn/client/uniqueness.h"
 #include "core/txn/client/writes_disabled.h"
@@ -31,6 +32,8 @@ namespace graphdb::cluster::schema {
 namespace {
 
 constexpr int kRequestsKept = 64;
+// Earlier releases record no time of issue. No client numbers this many attempts one by one.
+constexpr Duration kLateRetry = Duration::Seconds(30);
 constexpr Duration kPauseFirst = Duration::Milliseconds(2);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
 constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
@@ -232,6 +235,14 @@ class Commands final : public cypher::SchemaCommands {
     co_return OwnRequest(schema) != nullptr;
   }
 
+  // Whether this is a retry of a request whose record later changes may have displaced.
+  bool MayBeForgotten(const v1::Schema& schema) const {
+    if (!request_.retry || schema.requests_size() < kRequestsKept) return false;
+    const uint64_t issued = request_.issued_unix_s;
+    return (issued != 0 && issued <= schema.requests(0).issued_unix_s()) ||
+           shard::AttemptShowsAge(request_.attempt, kLateRetry);
+  }
+
   const v1::SchemaRequest* OwnRequest(const v1::Schema& schema) const {
     for (const v1::SchemaRequest& one : schema.requests()) {
       if (one.session() == request_.session && one.sequence() == request_.sequence) return &one;
@@ -283,15 +294,25 @@ class Commands final : public cypher::SchemaCommands {
       if (outdated) return false;
       absl::StatusOr<bool> changed = open.status.ok() ? edit(next) : open.status;
       if (changed.ok() && !Stopped().ok()) changed = Stopped();
+      if (changed.ok() && *changed && MayBeForgotten(*next) &&
+          !GRAPHDB_MUTANT("rule-X6.late-retry")) {
+        changed =
+            Unknown(absl::UnknownError("the retry is older than the recorded schema changes"));
+      }
       refusal = changed.status();
       if (!changed.ok() || !*changed) return changed;
       proposed = true;
       if (request_.control != nullptr) request_.control->may_commit = true;
+      uint64_t issued = request_.issued_unix_s;
+      for (const v1::SchemaRequest& one : next->requests()) {
+        issued = std::max(issued, one.issued_unix_s());
+      }
       if (next->requests_size() == kRequestsKept) next->mutable_requests()->DeleteSubrange(0, 1);
       v1::SchemaRequest* const record = next->add_requests();
       record->set_session(request_.session);
       record->set_sequence(request_.sequence);
       record->set_revision(next->revision());
+      record->set_issued_unix_s(issued);
       return true;
     };
     absl::StatusOr<v1::Schema> schema = co_await Update(context_, once);

@@ -525,6 +525,7 @@ txn::RunRequest RunRequestOf(const v1::ClientRequest& request,
   how.sequence = request.sequence();
   how.retry = request.retry();
   how.attempt = request.attempt();
+  how.issued_unix_s = request.issued_unix_s();
   how.read_only = !statement.may_write();
   how.read_at = Timestamp(request.routing().read_at());
   how.past = txn::PastOf(request);

@@ -72,6 +72,7 @@ class Statement {
   const std::string& user() const { return client_.user; }
 
   const NodeOptions& options() const { return options_; }
+  int64_t WallUnixMilliseconds() const { return env_.clock.WallUnixMilliseconds(); }
 
   uint64_t number() const { return client_.number; }
 

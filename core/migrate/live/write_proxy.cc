@@ -234,6 +234,11 @@ void WriteProxy::Impl::Handle(v1::ClientRequest message, Reply reply, Backlog ba
   const bool follows = message.admin().has_changes();
   if (follows) message.mutable_admin()->mutable_changes()->set_through_proxy(true);
   SetMayWrite(*request, !only_reads && !message.has_begin() && !logs_in && !follows);
+  // Lets the cluster settle the proxy's own retries. The client's retries stay as they are.
+  if (request->may_write && message.session() != 0 && !message.retry() &&
+      message.issued_unix_s() == 0) {
+    message.set_issued_unix_s(client::TimeOfIssue(ports_.clock.WallUnixMilliseconds()));
+  }
   request->message = std::move(message);
   request->reply = std::move(reply);
   request->backlog = std::move(backlog);

@@ -461,6 +461,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
   run.sequence = request.sequence();
   run.retry = request.retry();
   run.attempt = request.attempt();
+  run.issued_unix_s = request.issued_unix_s();
   run.read_only = OnlyReads(batch);
   run.read_at = Timestamp(request.routing().read_at());
   run.past = PastOf(request);

@@ -140,6 +140,7 @@ AsyncOr<std::unique_ptr<DistributedTransaction>> TransactionManager::Begin() {
   v1::TxnId identity;
   identity.set_session(own_session_);
   identity.set_sequence(++own_sequence_);
+  identity.set_issued_unix_s(1);
   identity.set_start_ts(start->value());
   co_return std::make_unique<DistributedTransaction>(*this, std::move(identity));
 }
@@ -171,6 +172,7 @@ absl::StatusOr<v1::TxnId> TransactionManager::IdentityOf(const RunRequest& reque
   v1::TxnId identity;
   identity.set_session(own ? own_session_ : request.session);
   identity.set_sequence(own ? ++own_sequence_ : request.sequence);
+  identity.set_issued_unix_s(std::max<uint64_t>(request.issued_unix_s, 1));
   if (identity.sequence() == 0) {
     return absl::InvalidArgumentError("sequence: 0, expected the number of a write request");
   }
@@ -247,6 +249,7 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
     v1::ShardRequest fence;
     fence.mutable_fence()->set_session(request.session);
     fence.mutable_fence()->set_sequence(request.sequence);
+    fence.mutable_fence()->set_issued_unix_s(request.issued_unix_s);
     fence.mutable_fence()->set_fence_ts(fence_ts.value());
     if (!GRAPHDB_MUTANT("rule-T7.attempts-in-order")) {
       fence.mutable_fence()->set_attempt(request.attempt);

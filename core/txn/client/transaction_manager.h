@@ -97,6 +97,7 @@ struct RunRequest {
   // TransactionLimits::kept_life even if it only reads.
   bool once = false;
   Timestamp past = {};  // with read_only: a timestamp of this database to read at; 0: the present
+  uint64_t issued_unix_s = 0;  // as in ClientRequest
 };
 
 struct RunOutcome {

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/shard/change_log.h"
@@ -34,6 +35,15 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
   }
   if (control.has_recount() && replica.state().cluster_version < shard::kIntegrityClusterVersion) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
+  // The shard would ignore the floors, and then let a late retry run again (rule M4).
+  const bool of_floors = absl::c_any_of(
+      control.apply_copy().retries(),
+      [](const v1::RetryRecord& retry) { return retry.forgotten().sequence() != 0; });
+  if (of_floors && replica.state().cluster_version < shard::kForgottenSessionsClusterVersion) {
+    return replica.outbox().Reply(
+        id, v1::SHARD_OLD_VERSION,
+        "the source has forgotten sessions, so the copy needs cluster version 11");
   }
   const bool of_runs = control.has_stage_run() || control.has_ingest_run();
   if (of_runs && replica.state().cluster_version < shard::kRunsClusterVersion) {

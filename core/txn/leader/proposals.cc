@@ -4,12 +4,27 @@
 #include <utility>
 
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/shard/control_reply.h"
 #include "core/shard/imported_keys.h"
 #include "core/shard/records.h"
 #include "core/shard/retry_records.h"
+#include "core/shard/session_marks.h"
 
 namespace graphdb::txn {
+namespace {
+
+// Release cfc64e6 removed marks without a record, so only its age betrays a retry that had one.
+bool MayHaveLostMark(const LocalReplica& replica, const v1::Fence& retry) {
+  const ShardLeaderOptions& options = replica.options();
+  const Duration retention = options.janitor_period * int64_t{options.session_retention_periods};
+  if (!shard::AttemptShowsAge(retry.attempt(), retention)) return false;
+  const auto state = shard::GetRecord<v1::ShardStateRecord>(replica.engine(), "state",
+                                                            shard::StateKey(options.shard));
+  return !state.ok() || !state->has_value() || shard::ForgottenBy(**state).unrecorded();
+}
+
+}  // namespace
 
 uint64_t Proposals::Propose(v1::ShardCommand command, Proposal proposal) {
   const uint64_t number = outbox_.NextId();
@@ -69,7 +84,10 @@ void Proposals::ReplyApplied(const Proposal& proposal, const shard::ApplyResult&
     verdict->set_reserved(result.reserved);
     verdict->set_key(result.conflict_key);
   } else if (result.fence != v1::FENCE_UNSET) {
-    response.mutable_fence()->set_state(result.fence);
+    const bool lost = result.fence == v1::FENCE_CLEAR &&
+                      MayHaveLostMark(replica_, proposal.fence) &&
+                      !GRAPHDB_MUTANT("rule-T7.unrecorded-marks");
+    response.mutable_fence()->set_state(lost ? v1::FENCE_UNKNOWN : result.fence);
     response.mutable_fence()->set_commit_ts(result.commit_ts.value());
     response.mutable_fence()->set_result(result.result);
   } else {

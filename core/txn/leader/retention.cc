@@ -19,6 +19,18 @@ bool StoresClock(const shard::ShardStateView& state) {
   return state.cluster_version >= shard::kGarbageQueueClusterVersion;
 }
 
+v1::MarkLimits MarkLimitsOf(const ShardLeaderOptions& options, const RetentionClock& clock) {
+  const int64_t now_ms = options.wall_unix_ms == nullptr ? 0 : options.wall_unix_ms();
+  const Duration retention = options.janitor_period * int64_t{options.session_retention_periods};
+  v1::MarkLimits limits;
+  limits.set_expired_below(clock.Ago(options.session_retention_periods).value());
+  limits.set_now_unix_s(static_cast<uint64_t>(std::max<int64_t>(now_ms, 0) / 1000));
+  limits.set_retention_s(static_cast<uint64_t>(retention.milliseconds() / 1000));
+  limits.set_expired_max(options.expired_sessions_max);
+  limits.set_held_max(options.held_sessions_max);
+  return limits;
+}
+
 }  // namespace
 
 void Retention::BeginPeriod() {
@@ -102,11 +114,13 @@ void Retention::ProposeFloors() {
   command.mutable_raise_floors()->set_dedupe_floor(dedupe.value());
   command.mutable_raise_floors()->set_read_floor(read.value());
   if (StoresClock(replica_.state())) {
-    command.mutable_raise_floors()->set_session_floor(
-        clock_.Ago(replica_.options().session_retention_periods).value());
     *command.mutable_raise_floors()->mutable_clock() = clock_.Store();
     stored_period_ = periods_;
     stored_newest_ = clock_.newest();
+  }
+  // Cluster version 10 would remove marks without a trace, so none expires there.
+  if (replica_.state().cluster_version >= shard::kForgottenSessionsClusterVersion) {
+    *command.mutable_raise_floors()->mutable_marks() = MarkLimitsOf(replica_.options(), clock_);
   }
   floors_proposal_ = proposals_.Propose(std::move(command), {});
 }

@@ -87,6 +87,11 @@ struct ShardLeaderOptions {
   uint32_t dedupe_retention_periods = 1200;
   // Named limit "txn.session_retention" (rule T7), in janitor periods.
   uint32_t session_retention_periods = 172'800;
+  // Named limits "txn.expired_sessions_max" and "txn.held_sessions_max" (rule T7).
+  uint32_t expired_sessions_max = 100'000;
+  uint32_t held_sessions_max = 100'000;
+  // Only chooses which session marks go first. Null: none is preferred.
+  std::function<int64_t()> wall_unix_ms = nullptr;
   // Named limit "txn.version_retention": the read floor follows the oracle at this distance
   // or at that of txn.life, whichever is longer, in janitor periods. No request lives as long.
   uint32_t version_retention_periods = 1320;

@@ -209,6 +209,7 @@ class Leader {
     return command;
   }
   const std::vector<shard_effect::SendToSlot>& sent() const { return sent_; }
+  storage::MemoryKv& engine() { return engine_; }
   size_t Asks() const { return asks_.size(); }
   const storage::AdjacencyCache& cache() const { return cache_; }
   Timestamp floor() const { return leader_.read_floor(); }

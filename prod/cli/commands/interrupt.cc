@@ -86,7 +86,8 @@ std::string InterruptGuard::Settle() {
   // Above the attempts of the command's own client, which may still be retrying.
   const uint32_t attempt = write_.id.AttemptAt(absl::ToUnixMillis(absl::Now())) + 1;
   const std::optional<std::string> outcome =
-      StopWrite(client, {write_.id.session, write_.id.sequence, attempt}, write_.text);
+      StopWrite(client, {write_.id.session, write_.id.sequence, attempt, write_.id.TimeOfIssue()},
+                write_.text);
   return outcome.has_value() ? *outcome + write_.place : write_.advice;
 }
 

@@ -120,11 +120,15 @@ class Runner {
   absl::StatusOr<RequestId> IdentifyWrite(const std::string& text, size_t number) {
     const int64_t now_ms = absl::ToUnixMillis(absl::Now());
     if (flags_.request_id == kNoRequestId || number != first()) {
-      return RequestId::Make(client_->session(), ++sequence_, static_cast<uint32_t>(now_ms / 1000),
-                             text, parameters_);
+      const RequestId id = RequestId::Make(client_->session(), ++sequence_,
+                                           static_cast<uint32_t>(now_ms / 1000), text, parameters_);
+      client_->SetNextTimeOfIssue(id.TimeOfIssue());
+      return id;
     }
     absl::StatusOr<RequestId> id = RequestId::Parse(flags_.request_id, text, parameters_);
-    if (id.ok()) client_->ResumeWrite(id->session, id->sequence, id->AttemptAt(now_ms));
+    if (id.ok()) {
+      client_->ResumeWrite(id->session, id->sequence, id->AttemptAt(now_ms), id->TimeOfIssue());
+    }
     return id;
   }
 
