@@ -1,13 +1,16 @@
 #include "prod/env/posix_cache_files.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <map>
+#include <set>
 #include <string>
 
 #include "core/base/status_macros.h"
 #include "core/env/random.h"
+#include "prod/testing/unnamed_file.h"
 
 namespace graphdb::prod {
 namespace {
@@ -30,24 +33,61 @@ class PosixCacheFilesTest : public testing::Test {
   const std::string folder_ = testing::TempDir() + "/cache-files";
 };
 
-TEST_F(PosixCacheFilesTest, BlocksKeepTheirBytesWhileOthersReuseTheSpace) {
-  const auto files = OpenCacheFiles(folder_, 1u << 20, 0);
+// Those of the process's memory.
+std::set<uintptr_t> PagesOf(const char* block, size_t size) {
+  std::set<uintptr_t> pages;
+  const auto address = reinterpret_cast<uintptr_t>(block);
+  const auto page_bytes = static_cast<uintptr_t>(getpagesize());
+  for (uintptr_t page = address / page_bytes; page * page_bytes < address + size; ++page) {
+    pages.insert(page);
+  }
+  return pages;
+}
+
+TEST_F(PosixCacheFilesTest, BlocksKeepTheirBytesAndPagesWhileOthersReuseTheSpace) {
+  const auto files = OpenCacheFiles(folder_, 256u * static_cast<uint64_t>(getpagesize()), 0);
   std::map<uint64_t, std::pair<std::string, std::shared_ptr<const char>>> blocks;
   Random rng(1);
-  for (int i = 0; i < 3000; ++i) {
-    const std::string bytes(1 + rng.Below(9000), static_cast<char>(i));
-    const auto mapped = MapOne(*files, bytes);
-    ASSERT_TRUE(mapped.ok()) << mapped.status();
-    blocks[rng.Below(50)] = {bytes, *mapped};
-    if (i % 100 == 0) files->Trim(0);
+  for (int round = 0; round < 300; ++round) {
+    const auto before = blocks;
+    std::set<uintptr_t> used;
+    for (const auto& [place, old] : before) used.merge(PagesOf(old.second.get(), old.first.size()));
+    const auto batch = files->NewBatch();
+    for (uint64_t left = 1 + rng.Below(19); left > 0; --left) {
+      const std::string bytes(1 + rng.Below(9000), static_cast<char>(rng.Below(256)));
+      const auto mapped = batch->Add(bytes);
+      ASSERT_TRUE(mapped.ok()) << mapped.status();
+      for (const uintptr_t page : PagesOf(mapped->get(), bytes.size())) {
+        ASSERT_FALSE(used.contains(page));
+      }
+      blocks[rng.Below(50)] = {bytes, *mapped};
+    }
+    ASSERT_TRUE(batch->AwaitWriteBack().ok());
+    if (round % 10 == 0) files->Trim(0);
+    if (round % 30 == 0) files->VerifyBlocks(0, files->mapped_bytes());
     for (const auto& [place, block] : blocks) {
       ASSERT_EQ(absl::string_view(block.second.get(), block.first.size()), block.first);
     }
   }
+  EXPECT_EQ(files->last_damage(), "");
   EXPECT_TRUE(std::filesystem::is_empty(folder_));
   blocks.clear();
   files->Trim(0);
   EXPECT_EQ(files->mapped_bytes(), 0u);
+}
+
+TEST_F(PosixCacheFilesTest, VerificationReportsEachDamageOnce) {
+  constexpr uint64_t kPart = 1u << 17;
+  const auto files = OpenCacheFiles(folder_, 4 * kPart, 0);
+  const auto block = MapOne(*files, std::string(3 * kPart, 'x'));
+  FlipBitAt(UnnamedFileIn(folder_), 2 * kPart - 1);
+  std::filesystem::resize_file(UnnamedFileIn(folder_), 3 * kPart - 1);
+  for (uint64_t part = 0; part < 3; ++part) {
+    files->VerifyBlocks(part * kPart, kPart);
+    EXPECT_EQ(files->damages(), part) << files->last_damage();
+  }
+  files->VerifyBlocks(0, 3 * kPart);
+  EXPECT_EQ(files->damages(), 2u);
 }
 
 TEST_F(PosixCacheFilesTest, BothPartsShareTheBudgetAndLeaveTheReserve) {

@@ -14,6 +14,7 @@
 #include "prod/files/compression.h"
 #include "prod/files/input_file.h"
 #include "prod/files/temp_scratch_file.h"
+#include "prod/testing/unnamed_file.h"
 
 namespace graphdb::prod {
 namespace {
@@ -122,6 +123,18 @@ TEST(TempScratchFileTest, ReturnsWhatWasAppendedAndLeavesNoName) {
   EXPECT_EQ(file.Append("de").value(), 3u);
   EXPECT_EQ(file.Read(2, 3).value(), "cde");
   EXPECT_TRUE(std::filesystem::remove(directory)) << "only an empty directory can be removed";
+}
+
+TEST(TempScratchFileTest, NoticesAChangedByteAndALostEnd) {
+  const std::string directory = ::testing::TempDir() + "/damaged-scratch";
+  std::filesystem::create_directory(directory);
+  TempScratchFile file(directory);
+  ASSERT_TRUE(file.Append(std::string(100'000, 'x')).ok());
+  FlipBitAt(UnnamedFileIn(directory), 50'000);
+  std::filesystem::resize_file(UnnamedFileIn(directory), 99'999);
+  EXPECT_EQ(file.Read(16'383, 3).value(), "xxx");
+  EXPECT_THAT(file.Read(49'999, 3).status().ToString(), HasSubstr("is damaged"));
+  EXPECT_THAT(file.Read(99'999, 1).status().ToString(), HasSubstr("is damaged"));
 }
 
 }  // namespace

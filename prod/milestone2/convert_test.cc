@@ -4,10 +4,12 @@
 
 #include <bit>
 #include <cmath>
+#include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "prod/milestone2/backup_archive.h"
 #include "prod/milestone2/testing/convert_fixture.h"
 
 namespace graphdb::milestone2::fixtures {
@@ -307,6 +309,18 @@ TEST_F(ConvertTest, EncryptedContentNeedsTheRightKey) {
   forged[12 + 6] ^= 1;  // Still valid JSON, for node 2.
   Put("wal/wal.log", LogRecord(0, "GWE1" + forged));
   ExpectError(data_, kDamaged, {"record at offset 0: decryption failed"});
+}
+
+TEST_F(ConvertTest, DamageInTheUnpackedFilesOfABackupIsNoticed) {
+  Files files = {{"snapshot.json", SmallGraph()}};
+  files.emplace_back("manifest.json", Manifest(files));
+  const std::string folder = testing::TempDir() + "/unpacked";
+  const auto load = [&folder] {
+    std::ofstream(folder + "/snapshot.json", std::ios::app) << ' ';
+    return absl::OkStatus();
+  };
+  EXPECT_EQ(UnpackBackup(Put("backup.tar", Tar(files)), folder, load).message(),
+            "the temporary file " + folder + "/snapshot.json is damaged; check the disk");
 }
 
 TEST_F(ConvertTest, ABackupMustMatchItsManifest) {

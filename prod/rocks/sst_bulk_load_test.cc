@@ -14,6 +14,7 @@
 #include "prod/rocks/file_sorter.h"
 #include "prod/rocks/rocks_kv.h"
 #include "prod/testing/fresh_folder.h"
+#include "prod/testing/unnamed_file.h"
 
 namespace graphdb::prod {
 namespace {
@@ -80,6 +81,30 @@ TEST(ExternalSorterTest, TheRangesBetweenSplitKeysHoldEveryKeyOnceAndInOrder) {
     ASSERT_TRUE(sorter->Merge(i == 0 ? "" : splits[i - 1], upper, visit).ok());
   }
   EXPECT_TRUE(std::equal(found.begin(), found.end(), expected.begin(), expected.end()));
+}
+
+TEST(ExternalSorterTest, ADamagedFileGivesAnErrorAndNoWrongEntry) {
+  const std::string folder = FreshFolder();
+  const auto sorter = *ExternalSorter::Create(folder + "/runs", kSmall);
+  const Entries expected = AddRandomEntries(*sorter);
+  ASSERT_TRUE(sorter->Finish().ok());
+  const auto expect_error = [&] {
+    auto next = expected.begin();
+    const auto visit = [&](absl::string_view key, absl::string_view value) {
+      EXPECT_TRUE(next != expected.end() && key == next->first && value == (next++)->second);
+      return absl::OkStatus();
+    };
+    EXPECT_THAT(sorter->Merge("", std::nullopt, visit).ToString(),
+                testing::HasSubstr("/runs: the temporary file is damaged"));
+  };
+  const std::filesystem::path file = UnnamedFileIn(folder);
+  for (uint64_t offset = 0; offset < sorter->bytes(); offset += sorter->bytes() / 20) {
+    FlipBitAt(file, offset);
+    expect_error();
+    FlipBitAt(file, offset);
+  }
+  std::filesystem::resize_file(file, sorter->bytes() - 1);
+  expect_error();
 }
 
 TEST(ExternalSorterTest, KeysOfOneRunMayBeAlikeForAnyLength) {

@@ -1,9 +1,12 @@
-// A library for LD_PRELOAD that gives files a fault when they are read. damage.py compiles it.
+// A library for LD_PRELOAD that gives files a fault when they are read or written.
+// damage.py compiles it.
 //
 // BAD_DISK names a file with the line "FAULT PLACE DISTANCE PATH", which may appear at any time.
 // The fault concerns one byte of each file whose path begins with PATH: the byte that lies DISTANCE
 // from the first, the middle or the last one. With the fault "fail", each read of that byte fails.
 // With "flip" or "truncate", the first such file is changed just before it is first read.
+// With "lose", a write-back fails: until one of the files is synced, which then fails, they get
+// zeros for all that is written, as if the system had evicted those pages.
 // The library creates the file BAD_DISK.hit when it has had an effect.
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -19,12 +22,57 @@
 
 #undef fread_unlocked
 
-// Returns whether this is the first effect.
-static int NoteHit(void) {
+struct Plan {
+  char fault[16];
+  char place[16];
+  long distance;
+  char link[32];  // opens the file, even if it has no name
+};
+
+static int OpenHit(int flags) {
   char path[PATH_MAX];
   snprintf(path, sizeof(path), "%s.hit", getenv("BAD_DISK"));
-  const int file = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+  const int file = open(path, flags, 0600);
   return file >= 0 && close(file) == 0;
+}
+
+// Returns whether this is the first effect.
+static int NoteHit(void) { return OpenHit(O_WRONLY | O_CREAT | O_EXCL); }
+
+// Returns whether there is a plan for this file.
+static int FindPlan(int file, struct Plan* out) {
+  const int plan = open(getenv("BAD_DISK"), O_RDONLY);
+  if (plan < 0) return 0;
+  char line[PATH_MAX] = "", path[PATH_MAX] = "";
+  syscall(SYS_read, plan, line, sizeof(line) - 1);
+  close(plan);
+  int prefix = 0;
+  snprintf(out->link, sizeof(out->link), "/proc/self/fd/%d", file);
+  return sscanf(line, "%15s %15s %ld %n", out->fault, out->place, &out->distance, &prefix) == 3 &&
+         readlink(out->link, path, sizeof(path) - 1) >= 0 &&
+         strncmp(path, line + prefix, strlen(line + prefix)) == 0;
+}
+
+static int LosesWrites(int file) {
+  struct Plan plan;
+  return FindPlan(file, &plan) && strcmp(plan.fault, "lose") == 0 && !OpenHit(O_RDONLY);
+}
+
+ssize_t pwrite(int file, const void* in, size_t bytes, off_t offset) {
+  void* const zeros = LosesWrites(file) ? calloc(bytes, 1) : NULL;
+  const ssize_t written = syscall(SYS_pwrite64, file, zeros != NULL ? zeros : in, bytes, offset);
+  free(zeros);
+  return written;
+}
+
+ssize_t pwrite64(int file, const void* in, size_t bytes, off64_t offset) {
+  return pwrite(file, in, bytes, offset);
+}
+
+int fdatasync(int file) {
+  if (!LosesWrites(file) || !NoteHit()) return (int)syscall(SYS_fdatasync, file);
+  errno = EIO;
+  return -1;
 }
 
 static void Change(const char* path, const char* fault, off_t offset) {
@@ -44,25 +92,14 @@ static void Change(const char* path, const char* fault, off_t offset) {
 static off_t BadByte(int file) {
   struct stat facts;
   if (fstat(file, &facts) != 0 || !S_ISREG(facts.st_mode) || facts.st_size == 0) return -1;
-  const int plan = open(getenv("BAD_DISK"), O_RDONLY);
-  if (plan < 0) return -1;
-  char line[PATH_MAX] = "", fault[16], place[16], link[32], path[PATH_MAX] = "";
-  syscall(SYS_read, plan, line, sizeof(line) - 1);
-  close(plan);
-  long distance = 0;
-  int prefix = 0;
-  snprintf(link, sizeof(link), "/proc/self/fd/%d", file);
-  if (sscanf(line, "%15s %15s %ld %n", fault, place, &distance, &prefix) != 3 ||
-      readlink(link, path, sizeof(path) - 1) < 0 ||
-      strncmp(path, line + prefix, strlen(line + prefix)) != 0) {
-    return -1;
-  }
+  struct Plan plan;
+  if (!FindPlan(file, &plan) || strcmp(plan.fault, "lose") == 0) return -1;
   const off_t size = facts.st_size;
-  off_t offset = distance % size;
-  if (strcmp(place, "middle") == 0) offset = (size / 2 + offset) % size;
-  if (strcmp(place, "last") == 0) offset = size - 1 - offset;
-  if (strcmp(fault, "fail") == 0) return offset;
-  if (NoteHit()) Change(path, fault, offset);
+  off_t offset = plan.distance % size;
+  if (strcmp(plan.place, "middle") == 0) offset = (size / 2 + offset) % size;
+  if (strcmp(plan.place, "last") == 0) offset = size - 1 - offset;
+  if (strcmp(plan.fault, "fail") == 0) return offset;
+  if (NoteHit()) Change(plan.link, plan.fault, offset);
   return -1;
 }
 

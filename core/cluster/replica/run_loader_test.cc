@@ -47,7 +47,10 @@ class IngestingKv final : public storage::MemoryKv {
 
   std::unique_ptr<env::SortedLoad> NewLoad() override { return std::make_unique<Load>(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t) override {
-    return std::make_unique<env::MemorySorter>();
+    const bool is_damaged = damaged_sorters-- > 0;
+    return std::make_unique<env::MemorySorter>(absl::OkStatus, [is_damaged] {
+      return is_damaged ? absl::UnavailableError("damaged") : absl::OkStatus();
+    });
   }
   void RequestFlush(Done done) override {
     durable_ = map();
@@ -60,6 +63,8 @@ class IngestingKv final : public storage::MemoryKv {
     done(absl::OkStatus());
   }
   void Crash() { mutable_map() = durable_; }
+
+  int damaged_sorters = 0;  // the next so many
 
  private:
   Keys durable_;
@@ -133,6 +138,7 @@ class RunFollower final : StandingEnv, NotedMachine {
     return Run(command);
   }
 
+  void DamageSorters(int count) { engine_.damaged_sorters = count; }
   v1::IngestRun& run() { return run_; }
   v1::ShardStateRecord State() const {
     return **shard::GetRecord<v1::ShardStateRecord>(engine_, "state", shard::StateKey(kRunShard));
@@ -345,6 +351,13 @@ TEST(RunTest, ABadRunChangesNothing) {
   follower.run().set_crc32c(~follower.run().crc32c());
   follower.run().set_pieces(2);
   EXPECT_TRUE(is_refused());
+}
+
+TEST(RunTest, ALoadIsRepeatedAfterDamageInItsSorter) {
+  RunFollower follower;
+  ASSERT_TRUE(follower.Stage({VersionsBetween(0, 21)}));
+  follower.DamageSorters(2);
+  EXPECT_TRUE(follower.Ingest() && HoldsTheGraph(follower));
 }
 
 TEST(RunTest, TheEndOfTheCopyRemovesPiecesAndRefusesMore) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "core/env/memory_cache_files.h"
 #include "core/graph/codec.h"
 #include "core/graph/index_key.h"
 #include "core/graph/schema_proto.h"
@@ -215,6 +216,39 @@ TEST_F(KindsTest, CachedVectorsOutliveTheJournal) {
   PlantMutant("rule-X10.walks-again");
   EXPECT_EQ(Best(30), 1u);
   PlantMutant("");
+}
+
+class LosingFiles final : public env::MemoryCacheFiles {
+ public:
+  using MemoryCacheFiles::MemoryCacheFiles;
+
+ private:
+  absl::Status WriteBack() override { return absl::DataLossError("lost"); }
+};
+
+TEST_F(KindsTest, VectorsWhoseWriteBackFailsAreNotKept) {
+  std::string saved;
+  LosingFiles files(saved);
+  aids_.files = &files;
+  Begin({});
+  WriteVector(10, 1, 1, 1);
+  EXPECT_EQ(Best(15), 1u);
+  EXPECT_EQ(part_, nullptr);
+  EXPECT_EQ(files.damages(), 1u);
+}
+
+TEST_F(KindsTest, DamagedVectorsAreReadAgainAndNotCopied) {
+  std::string saved;
+  env::MemoryCacheFiles files(saved);
+  aids_.files = &files;
+  Begin({});
+  WriteVector(10, 1, 1, 0);
+  EXPECT_EQ(Best(15), 1u);
+  files.DamageBlocks();
+  WriteVector(20, 2, 0, 1);
+  EXPECT_EQ(Best(25), 1u);
+  EXPECT_EQ(part_->chunks.back()->versions[0], (std::pair<uint64_t, uint64_t>(1, 10)));
+  EXPECT_EQ(files.damages(), 1u);
 }
 
 // The cache is lost, or is that of an earlier moment, between any two pages.
