@@ -30,6 +30,18 @@ absl::StatusOr<bool> ChangeRecorder::ServesFeed() {
   return *feed_limit_ != 0 && log.bytes() + bytes_ <= *feed_limit_;
 }
 
+absl::StatusOr<bool> ChangeRecorder::ChargesCopies() {
+  if (state_->cluster_version() < kBackupSwitchClusterVersion ||
+      state_->changes().versions_from() == 0) {
+    return false;
+  }
+  if (!charges_copies_.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const HoldTable holds, HoldTable::Load(shard_, reader_));
+    charges_copies_ = holds.KeepsVersionsForBackup();
+  }
+  return *charges_copies_;
+}
+
 // Collection keeps the version that a read just below the tombstone sees.
 absl::StatusOr<std::string> ChangeRecorder::ValueBefore(
     const storage::VersionView& tombstone) const {
@@ -72,7 +84,11 @@ absl::Status ChangeRecorder::AddWrite(const storage::VersionView& version) {
 
 absl::Status ChangeRecorder::AddCopy(const storage::VersionView& version) {
   GRAPHDB_ASSIGN_OR_RETURN(const bool wanted, ServesFeed());
-  if (!wanted || GRAPHDB_MUTANT("rule-B7.follower-logs")) return absl::OkStatus();
+  if (!wanted || GRAPHDB_MUTANT("rule-B7.follower-logs")) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool charges, ChargesCopies());
+    if (charges) Charge(version.key.size() + version.value.size());
+    return absl::OkStatus();
+  }
   if (!storage::IsElementKey(version.key)) return absl::OkStatus();
   if (record_.commit_ts() != version.ts.value()) EndRecord();
   bytes_ += version.key.size() + version.value.size();

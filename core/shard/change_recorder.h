@@ -42,6 +42,8 @@ class ChangeRecorder {
  private:
   // Whether the feed has a hold whose budget this entry has not exceeded yet.
   absl::StatusOr<bool> ServesFeed();
+  // Whether a follower keeps old versions for a backup, so that its budget has to limit them.
+  absl::StatusOr<bool> ChargesCopies();
   absl::StatusOr<std::string> ValueBefore(const storage::VersionView& tombstone) const;
   absl::Status Log(const storage::VersionView& version);
   void EndRecord();
@@ -54,6 +56,7 @@ class ChangeRecorder {
   uint64_t bytes_ = 0;  // that `record_` adds to the budgets
   bool charged_ = false;
   std::optional<uint64_t> feed_limit_;  // as in HoldTable::FeedBytesLimit
+  std::optional<bool> charges_copies_;
   // The newest copy of each key in this entry, which `reader_` does not see.
   std::map<absl::string_view, storage::VersionView> copies_;
 };

@@ -50,6 +50,12 @@ uint64_t HoldTable::FeedBytesLimit() const {
   return limit;
 }
 
+bool HoldTable::KeepsVersionsForBackup() const {
+  return std::any_of(holds_.begin(), holds_.end(), [](const v1::ShardHold& hold) {
+    return hold.kind() == v1::HOLD_BACKUP && hold.keeps_versions_from() != 0 && !hold.over_budget();
+  });
+}
+
 v1::ShardHold* HoldTable::Find(const std::string& id) {
   const auto found = std::find_if(holds_.begin(), holds_.end(),
                                   [&id](const v1::ShardHold& hold) { return hold.id() == id; });
@@ -71,13 +77,18 @@ bool HoldTable::Take(const v1::TakeHold& take, const v1::ChangeLogState& log) {
   const bool late = take.hold().taken_at() <= log.ended_through();
   if (late && !GRAPHDB_MUTANT("rule-C3.ended-stays-ended")) return false;
   if (holds_.size() >= kHoldsMax) return false;
+  Add(take, log);
+  return true;
+}
+
+v1::ShardHold& HoldTable::Add(const v1::TakeHold& take, const v1::ChangeLogState& log) {
   v1::ShardHold& hold = holds_.emplace_back(take.hold());
   hold.set_first_change(log.next());
   hold.set_bytes_at_start(log.bytes());
   hold.set_expires_ms(log.clock_ms() + take.duration_ms());
   hold.set_over_budget(false);
   changed_.push_back(hold.id());
-  return true;
+  return hold;
 }
 
 bool HoldTable::Renew(const v1::RenewHold& renew, const v1::ChangeLogState& log) {
@@ -112,8 +123,9 @@ absl::StatusOr<bool> HoldTable::Advance(const v1::AdvanceHold& advance, const en
   hold->set_expires_ms(kNeverMs);
   changed_.push_back(hold->id());
   if (advance.changes_above() <= hold->changes_above() || !hold->keeps_changes()) return true;
+  const uint64_t end = EndsAtSwitch(*hold) ? hold->end_change() : log->next();
   GRAPHDB_ASSIGN_OR_RETURN(const uint64_t first,
-                           FirstChangeAbove(shard_, reader, hold->first_change(), log->next(),
+                           FirstChangeAbove(shard_, reader, hold->first_change(), end,
                                             Timestamp(advance.changes_above())));
   hold->set_changes_above(advance.changes_above());
   hold->set_first_change(first);
@@ -159,6 +171,29 @@ void HoldTable::ReleaseStream(v1::ChangeLogState* log) {
   RemoveIf([](const v1::ShardHold& hold) { return hold.kind() == v1::HOLD_MIGRATION; }, log);
 }
 
+void HoldTable::TakeForBackup(const v1::TakeHold& take, const v1::Moment& from,
+                              const v1::ChangeLogState& log) {
+  if (holds_.size() >= kHoldsMax || Find(take.hold().id()) != nullptr) return;
+  *Add(take, log).mutable_primary_from() = from;
+}
+
+void HoldTable::EndBackupAt(const v1::Moment& last, const v1::ChangeLogState& log) {
+  for (v1::ShardHold& hold : holds_) {
+    if (hold.kind() != v1::HOLD_BACKUP || !hold.keeps_changes() || EndsAtSwitch(hold)) continue;
+    *hold.mutable_primary_to() = last;
+    hold.set_end_change(log.next());
+    changed_.push_back(hold.id());
+  }
+}
+
+void HoldTable::ReleaseVersions(v1::ChangeLogState* log) {
+  RemoveIf([](const v1::ShardHold& hold) { return !EndsAtSwitch(hold); }, log);
+  for (v1::ShardHold& hold : holds_) {
+    hold.clear_keeps_versions_from();
+    changed_.push_back(hold.id());
+  }
+}
+
 void HoldTable::StopKeepingChanges(absl::FunctionRef<bool(const v1::ShardHold&)> affected) {
   for (v1::ShardHold& hold : holds_) {
     if (!hold.keeps_changes() || !affected(hold)) continue;
@@ -198,7 +233,7 @@ void HoldTable::Summarize(v1::ChangeLogState* log, env::KvBatch* batch) const {
     log->set_bytes_limit(Lowest(log->bytes_limit(), BytesLimit(hold)));
     log->set_versions_from(Lowest(log->versions_from(), hold.keeps_versions_from()));
     if (!hold.keeps_changes()) continue;
-    log->set_logging(true);
+    if (!EndsAtSwitch(hold)) log->set_logging(true);
     if (!GRAPHDB_MUTANT("rule-C3.keeps-changes")) {
       first_needed = std::min(first_needed, hold.first_change());
     }

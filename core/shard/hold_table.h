@@ -6,7 +6,7 @@
 //
 // Invariants:
 //   1. While a hold keeps changes, the change log has every write that was applied after the hold
-//      was taken.
+//      was taken, or those before `end_change` if the hold ends at a switch.
 //   2. A hold that has ended never comes back, even if a delayed request takes it again. Its
 //      reader fails instead of continuing after a gap.
 //   3. Time is the shard's hold clock, which only log entries advance, so all replicas agree.
@@ -39,6 +39,9 @@ inline bool KeepsFeed(const v1::ShardHold& hold) {
   return hold.kind() == v1::HOLD_FEED && hold.keeps_changes() && !hold.over_budget();
 }
 
+// Whether the hold has a backup's last changes from before the shard became a follower (rule B11).
+inline bool EndsAtSwitch(const v1::ShardHold& hold) { return hold.has_primary_to(); }
+
 class HoldTable {
  public:
   static absl::StatusOr<HoldTable> Load(ShardId shard, const env::KvReader& reader);
@@ -46,6 +49,7 @@ class HoldTable {
   const std::vector<v1::ShardHold>& holds() const { return holds_; }
   // The size of the log beyond which no hold keeps the feed; 0 if none keeps it now.
   uint64_t FeedBytesLimit() const;
+  bool KeepsVersionsForBackup() const;
 
   // Each returns false if the request is refused.
   bool Take(const v1::TakeHold& take, const v1::ChangeLogState& log);
@@ -61,6 +65,13 @@ class HoldTable {
   void TakeForStream(v1::ShardHold hold, const std::string& inherit, const v1::ChangeLogState& log);
   void AdvanceStream(const v1::CloseStream& applied, const v1::ChangeLogState& log);
   void ReleaseStream(v1::ChangeLogState* log);
+  // The shard becomes the primary, and every later commit is above `from`.
+  void TakeForBackup(const v1::TakeHold& take, const v1::Moment& from,
+                     const v1::ChangeLogState& log);
+  // The shard stops being the primary, and no commit is above `last`.
+  void EndBackupAt(const v1::Moment& last, const v1::ChangeLogState& log);
+  // The versions are about to be removed. Only the changes that end at a switch stay.
+  void ReleaseVersions(v1::ChangeLogState* log);
   // The change log is about to differ from the versions, for the holds that `affected` selects.
   void StopKeepingChanges(absl::FunctionRef<bool(const v1::ShardHold&)> affected);
 
@@ -72,6 +83,7 @@ class HoldTable {
   explicit HoldTable(ShardId shard) : shard_(shard) {}
 
   v1::ShardHold* Find(const std::string& id);
+  v1::ShardHold& Add(const v1::TakeHold& take, const v1::ChangeLogState& log);
   template <typename Predicate>
   bool RemoveIf(Predicate predicate, v1::ChangeLogState* log);
   void Summarize(v1::ChangeLogState* log, env::KvBatch* batch) const;

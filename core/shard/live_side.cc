@@ -45,6 +45,10 @@ bool LiveSide::HasIntegrityVersion() const {
   return state_->cluster_version() >= kIntegrityClusterVersion;
 }
 
+bool LiveSide::CarriesBackup() const {
+  return state_->cluster_version() >= kBackupSwitchClusterVersion;
+}
+
 bool LiveSide::Accepts(const v1::SetLiveRole& set) const {
   const v1::LiveRole& wanted = set.role();
   if (wanted.epoch() <= role().epoch() && !GRAPHDB_MUTANT("rule-M3.epoch")) return false;
@@ -94,10 +98,27 @@ absl::Status LiveSide::EndFeed() {
   return absl::OkStatus();
 }
 
+// Every switch changes the stream.
+void LiveSide::SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) const {
+  const v1::LiveMode from = role().mode();
+  const v1::LiveMode to = set.role().mode();
+  if (from == v1::LIVE_FENCED && to == v1::LIVE_FOLLOWER && set.has_last_switch() &&
+      !GRAPHDB_MUTANT("rule-B11.keeps-last-changes")) {
+    holds->EndBackupAt(set.last_switch(), state_->changes());
+  }
+  if (from == v1::LIVE_FOLLOWER && ServesClients(to) && set.has_backup_hold() &&
+      !GRAPHDB_MUTANT("rule-B11.hold-with-role")) {
+    v1::Moment begin = set.last_switch();
+    begin.set_timestamp(state_->live().serves_from());
+    holds->TakeForBackup(set.backup_hold(), begin, state_->changes());
+  }
+}
+
 absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
   GRAPHDB_ASSIGN_OR_RETURN(HoldTable holds, HoldTable::Load(shard_, reader_));
   v1::ChangeLogState* const log = state_->mutable_changes();
   holds.ReleaseStream(log);
+  if (CarriesBackup()) SwitchBackup(set, &holds);
   if (state_->has_import()) state_->mutable_import()->clear_unreadable();
   // A digest stays valid only while every write updates it.
   const bool ends = set.role().stream() == 0;
@@ -108,10 +129,10 @@ absl::Status LiveSide::ChangeStream(const v1::SetLiveRole& set) {
                                 !GRAPHDB_MUTANT("rule-B7.old-primary-keeps");
     if (!GRAPHDB_MUTANT("rule-C3.follower-ends-deltas")) {
       holds.StopKeepingChanges([feed_continues](const v1::ShardHold& hold) {
-        return !feed_continues || !KeepsFeed(hold);
+        return !EndsAtSwitch(hold) && (!feed_continues || !KeepsFeed(hold));
       });
     }
-    if (set.base() == 0) holds.ReleaseAll(log);
+    if (set.base() == 0) holds.ReleaseVersions(log);
     BeginToFollow(set.base());
   } else if (!ends) {
     v1::ShardHold hold = set.hold();

@@ -6,6 +6,8 @@
 //   3. A primary takes the hold of its stream in the entry that lets it serve clients.
 //   4. A follower collects no version above `through`, and ignores those at or below it.
 //   5. While a follower has an intact hold of the feed, it logs every element that it stores.
+//   6. A backup's hold begins in the entry that lets a follower serve clients, and keeps its
+//      changes when the shard becomes a follower again (rule B11).
 //
 // Lives for one log entry. Deterministic thread only.
 #pragma once
@@ -16,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/shard/hold_table.h"
 #include "core/storage/packed_versions.h"
 #include "core/storage/slots.h"
 #include "proto/records.pb.h"
@@ -68,6 +71,8 @@ class LiveSide {
   bool Accepts(const v1::SetLiveRole& set) const;
   absl::Status ChangeStream(const v1::SetLiveRole& set);
   absl::Status EndFeed();
+  void SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) const;
+  bool CarriesBackup() const;
   bool HasIntegrityVersion() const;
   void BeginToFollow(uint64_t base);
   void NoteProgress(const v1::ApplyCopy& copy);

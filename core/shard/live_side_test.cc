@@ -533,5 +533,49 @@ TEST(LiveFeedTest, TheOldPrimaryKeepsItsFeedUnlessItLeavesWithoutTheArbiter) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-B7.ends-without-arbiter", [&] { return logged(true) == 0; }));
 }
 
+// A follower that becomes the primary at timestamp 5, commits once, and follows again from 9.
+void SwitchThereAndBack(FeedSide* side, uint32_t version) {
+  side->SwitchTo(version);
+  v1::SetLiveRole primary = Role(v1::LIVE_PRIMARY, 2, 2, 4);
+  primary.set_serves_from(5);
+  primary.mutable_backup_hold()->set_duration_ms(1000);
+  v1::ShardHold& hold = *primary.mutable_backup_hold()->mutable_hold();
+  hold.set_id("backup");
+  hold.set_kind(v1::HOLD_BACKUP);
+  hold.set_keeps_changes(true);
+  hold.set_keeps_versions_from(4);
+  hold.set_budget_bytes(1000);
+  side->Set(primary);
+  side->Commit(6, 7, WriteOf(1));
+  side->Set(Role(v1::LIVE_FENCED, 3, 2));
+  v1::SetLiveRole follower = Role(v1::LIVE_FOLLOWER, 4, 4, 9);
+  follower.mutable_last_switch()->set_timestamp(9);
+  side->Set(follower);
+}
+
+TEST(LiveBackupTest, TheCommitsOfAPrimaryOutlastItsRoleAndARepairFromVersion11) {
+  const auto logged = [](uint32_t version) {
+    FeedSide side(v1::LIVE_FOLLOWER);
+    SwitchThereAndBack(&side, version);
+    side.Apply(Packed(2, 10), 10, 4);
+    side.Set(Role(v1::LIVE_FOLLOWER, 5, 5));
+    return side.Logged();
+  };
+  const auto keeps = [&] { return logged(kBackupSwitchClusterVersion) == 1; };
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B11.hold-with-role", keeps));
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-B11.keeps-last-changes", keeps));
+  EXPECT_EQ(logged(kIntegrityClusterVersion), 0);
+}
+
+TEST(LiveBackupTest, TheBudgetLimitsTheVersionsThatAFollowerKeepsForItsBackup) {
+  FeedSide side(v1::LIVE_FOLLOWER);
+  SwitchThereAndBack(&side, kBackupSwitchClusterVersion);
+  side.Apply(Packed(2, 10), 0, 4);
+  ASSERT_EQ(side.Reply().holds_size(), 1);
+  EXPECT_FALSE(side.Reply().holds(0).over_budget());
+  side.Apply(Packed(2, 11, std::string(1000, 'A')), 0, 4);
+  EXPECT_TRUE(side.Reply().holds(0).over_budget());
+}
+
 }  // namespace
 }  // namespace graphdb::shard

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
 #include "core/storage/keys.h"
 
@@ -18,6 +19,8 @@ namespace {
 
 // Records that one entry or one request reads or removes.
 constexpr Threshold kRecordsPerStepMax{"mark-blocks", 64};
+// A backup without a hold is about to learn of the one that a switch has taken for it (rule B11).
+constexpr uint64_t kWaitingBackupMarksMs = 3'600'000;
 
 std::string NumberedKey(std::string prefix, uint64_t number) {
   PutBig64(&prefix, number);
@@ -65,10 +68,14 @@ absl::Status DropOldMarks(uint64_t retention_ms, const env::KvReader& reader,
     past.set_kept_from(next.marks().timestamps(0));
   }
   const v1::BackupState& backup = state->backup();
+  const bool awaits_switches = state->cluster_version() >= kBackupSwitchClusterVersion;
   for (size_t i = 0; i < kRecordsPerStepMax() && past.first_block() < past.kept_block(); ++i) {
-    if (backup.running() && backup.has_hold()) {
+    if (backup.running() && (backup.has_hold() || awaits_switches)) {
       GRAPHDB_ASSIGN_OR_RETURN(const v1::MarkBlock next, ReadBlock(reader, past.first_block() + 1));
-      if (next.marks().timestamps(0) > backup.through().timestamp()) break;
+      const bool needed = backup.has_hold()
+                              ? next.marks().timestamps(0) > backup.through().timestamp()
+                              : next.clock_ms() + kWaitingBackupMarksMs > past.clock_ms();
+      if (needed) break;
     }
     batch->Delete(MarkKey(past.first_block()));
     past.set_first_block(past.first_block() + 1);

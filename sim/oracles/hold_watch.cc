@@ -92,6 +92,7 @@ void CheckKept(HoldEntry& entry, const v1::ShardHold& old, const v1::ShardHold& 
 void CheckSummary(HoldEntry& entry, const Holds& holds) {
   const v1::ChangeLogState& log = entry.state.changes();
   std::set<uint64_t> expiries, versions, changes;
+  bool logs = false;
   for (const auto& [key, hold] : holds) {
     expiries.insert(hold.expires_ms());
     entry.ExpectAtMost(hold, "the hold clock", hold.expires_ms() - 1, log.clock_ms());
@@ -100,6 +101,7 @@ void CheckSummary(HoldEntry& entry, const Holds& holds) {
                        log.bytes() - hold.bytes_at_start());
     if (hold.keeps_versions_from() != 0) versions.insert(hold.keeps_versions_from());
     if (hold.keeps_changes()) changes.insert(hold.first_change());
+    logs = logs || (hold.keeps_changes() && !hold.has_primary_to());
   }
   entry.ExpectEqual("the next expiry", expiries.empty() ? 0 : *expiries.begin(),
                     log.next_expiry_ms());
@@ -107,9 +109,9 @@ void CheckSummary(HoldEntry& entry, const Holds& holds) {
                     log.versions_from());
   entry.ExpectEqual("the first stored change", changes.empty() ? log.next() : *changes.begin(),
                     log.first());
-  entry.ExpectEqual("whether changes are logged", !changes.empty(), log.logging());
+  entry.ExpectEqual("whether changes are logged", logs, log.logging());
   // Imported versions are not logged, and the import releases all holds when it ends.
-  if (!changes.empty() && !entry.old_state.import().copying()) CheckLogged(entry);
+  if (logs && !entry.old_state.import().copying()) CheckLogged(entry);
 }
 
 // Rule M2, for an entry that stores the state of a shard.

@@ -3,7 +3,7 @@
 //
 //   - The read floor does not pass a hold that keeps versions.
 //   - While a hold keeps changes, every written element is logged, and no record that it needs
-//   goes.
+//   goes. The hold of a backup needs no element after the switch that has ended it.
 //   - The hold of a backup does not pass the backup's checkpoint.
 //   - A hold ends when its time or budget is used up, frees what it kept, and does not come back.
 //   - The hold clock runs no faster than time.

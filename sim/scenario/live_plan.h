@@ -91,6 +91,9 @@ struct LivePlan {
   uint32_t ask_laggard = 0;
   // Consumers follow the change feed: 1 from the beginning, 2 from when the follower streams.
   uint32_t feed = 0;
+  // Both sides have a continuous backup. Their targets are 1 always available, 2 often down at a
+  // switch, or 3 down from the first switch until the migration has ended.
+  uint32_t backup = 0;
   uint32_t abandon_percent = 0;  // of the operator's commands
 
   uint32_t pace_ms = 200;  // at most, between two requests of a client; less during a command

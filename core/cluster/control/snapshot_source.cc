@@ -72,6 +72,7 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
   if (phase_ != Phase::kCheck) {
     v1::ReadRequest read;
     read.set_read_ts(at_.value());
+    read.set_copied(any_role_);
     const bool at_one_timestamp = !GRAPHDB_MUTANT("prop-P7.at-one-timestamp");
     GRAPHDB_CO_RETURN_IF_ERROR(co_await check_.Begin(std::move(read), at_one_timestamp));
     const Instant begun = context_.env.clock.Monotonic();
@@ -90,6 +91,7 @@ Task<absl::Status> SnapshotSource::ReadPage() {
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(at_.value());
   request.mutable_read()->set_for_copy(true);
+  request.mutable_read()->set_copied(any_role_);
   if (GRAPHDB_MUTANT("prop-P7.at-one-timestamp")) {
     const absl::StatusOr<Timestamp> now = co_await context_.router.GetTimestamp();
     if (now.ok()) request.mutable_read()->set_read_ts(now->value());

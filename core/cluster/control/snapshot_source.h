@@ -29,6 +29,8 @@ class SnapshotSource {
   // `full` is asked after each element, on the worker. If it is true, the page ends there.
   void PauseWhen(std::function<bool()> full) { full_ = std::move(full); }
   void YieldToClients() { pace_.emplace(context_); }
+  // Every shard has applied all commits up to the timestamp, so its role does not matter.
+  void ReadInAnyRole() { any_role_ = true; }
   // Requires !done().
   v1::SnapshotCursor Cursor() const;
 
@@ -60,6 +62,7 @@ class SnapshotSource {
   CopyCheck check_;
   std::function<bool()> full_;
   std::optional<ClientPace> pace_;
+  bool any_role_ = false;
   Phase phase_ = Phase::kNodes;
   size_t shard_ = 0;
   size_t span_ = 0;

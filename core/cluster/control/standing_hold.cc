@@ -127,12 +127,18 @@ Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHol
     v1::ReadChanges& range = log.ranges.emplace_back();
     range.set_packed(true);
     range.set_first(held->first_change());
-    range.set_end(shard.next_change());
+    range.set_end(shard::EndsAtSwitch(*held) ? held->end_change() : shard.next_change());
+    // The other shards are fenced, and have applied every commit.
+    if (shard::EndsAtSwitch(*held)) log.end = held->primary_to();
     log.changes_above = std::max(log.changes_above, Timestamp(held->changes_above()));
     log.expires = log.expires || held->changes_above() == 0;
     const uint64_t used = shard.change_bytes() - held->bytes_at_start();
     log.budget_used_percent =
         std::max(log.budget_used_percent, used * 100 / std::max<uint64_t>(held->budget_bytes(), 1));
+  }
+  if (log.end.has_value()) {
+    log.at = Timestamp(log.end->timestamp());
+    co_return log;
   }
   for (const v1::ShardControlReply& shard : replies) {
     GRAPHDB_CO_RETURN_IF_ERROR(CheckOwnWrites(shard, log.at));

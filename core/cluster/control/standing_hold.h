@@ -13,6 +13,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,8 @@ struct ClosedLog {
   std::vector<v1::ReadChanges> ranges;  // by shard
   uint64_t budget_used_percent = 0;     // on the fullest shard
   bool expires = false;                 // the hold has not been advanced on every shard yet
+  // Set if a switch of a live migration has ended the log for good. Its timestamp is `at`.
+  std::optional<v1::Moment> end;
 };
 
 // kFailedPrecondition if this database is not the primary of its live migration. With
@@ -35,8 +38,8 @@ Task<absl::StatusOr<v1::StandingHold>> TakeStandingHold(const Context& context, 
                                                         uint64_t follows_stream = 0);
 Task<absl::Status> ReleaseStandingHold(const Context& context, v1::StandingHold hold);
 
-// Closes every shard at a new timestamp. kDataLoss says why the hold is lost for good.
-// `shards` receives their replies, also if these are the reason for an error.
+// Closes every shard at a new timestamp, or finds the log ended. kDataLoss says why the hold is
+// lost for good. `shards` receives their replies, also if these are the reason for an error.
 Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHold hold,
                                          std::vector<v1::ShardControlReply>* shards = nullptr);
 
