@@ -26,7 +26,7 @@ class Step:
 
 STEPS = {
     **{f"upgrade-{release}": Step(f"tools/dev campaign upgrade --release {release}")
-       for release in ("da933b8", "a48dfe6", "775458e")},
+       for release in ("da933b8", "a48dfe6", "775458e", "cfc64e6")},
     **{name: Step(f"tools/dev campaign {name}")
        for name in ("package", "containers", "blackbox", "disk-faults", "libraries", "applications",
                     "parity", "rocks")},

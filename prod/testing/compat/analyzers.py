@@ -51,6 +51,22 @@ SAMPLES = {
     "unicode_whitespace": ("Größe,\u2003Maß", "Größe, -maß"),
     "whitespace": ("Größe, Maß", "Maß -Größe"),
 }
+# Analyzer version 2 has further analyzers.
+SAMPLES_2 = {
+    **SAMPLES,
+    "brazilian": ("os meninos estão lá", "menino"),
+    "bulgarian": ("старите градове", "градовете"),
+    "classic": ("the Élan of I.B.M.", "ibm -the"),
+    "czech": ("staré hrady", "hradech"),
+    "email": ("write to ann@example.org", "ann@example.org -ann"),
+    "galician": ("as cidades vellas", "vella"),
+    "latvian": ("lielie kalni", "kalns"),
+    "persian": ("كتاب بزرگ", "کتاب"),
+    "sorani": ("پیاوەکان", "پیاو"),
+    "url": ("see www.example.org", "www.example.org -www"),
+    "url_or_email": ("ask bob@example.org", "bob@example.org -bob"),
+}
+Samples = dict[str, tuple[str, str]]
 # Every index also has this text, on which versions of ICU and Snowball are likely to disagree.
 # The last line has letters that were added after Unicode 15.0, and so are none for ICU 72.
 _MIXED = ("first İSTANBUL ΟΔΟΣ Straße ǅ ﬁn Ｗｉｄｅ e\u0301 soft\u00adhyphen k:a it’s 3,5 x_y"
@@ -63,19 +79,19 @@ def _quoted(text: str) -> str:
     return json.dumps(text, ensure_ascii=False)
 
 
-def create(cluster: Cluster) -> None:
-    nodes = [f"(:`{name}` {{body: {_quoted(text)}}})" for name, (text, _) in SAMPLES.items()]
+def create(cluster: Cluster, samples: Samples) -> None:
+    nodes = [f"(:`{name}` {{body: {_quoted(text)}}})" for name, (text, _) in samples.items()]
     features.execute(cluster, [
         f"CREATE (:Mixed {{body: {_quoted(_MIXED)}}}), {', '.join(nodes)}",
         *(f"CREATE FULLTEXT INDEX `{name}` FOR (t:`{name}`|Mixed) ON EACH [t.body]"
-          f" OPTIONS {{indexConfig: {{`fulltext.analyzer`: '{name}'}}}}" for name in SAMPLES)])
+          f" OPTIONS {{indexConfig: {{`fulltext.analyzer`: '{name}'}}}}" for name in samples)])
 
 
-def check(cluster: Cluster) -> None:
+def check(cluster: Cluster, samples: Samples) -> None:
     searches = {
         f"CALL db.index.fulltext.queryNodes('{name}', {_quoted(query)}) YIELD node"
         " RETURN node.body": match
-        for name, (text, words) in SAMPLES.items()
+        for name, (text, words) in samples.items()
         for query, match in ((words, text), (f'"{text}"', text), (f'"{_MIXED}"', _MIXED))}
     for search, rows in features.query_all(cluster, list(searches)).items():
         expect_equal(search, rows, [[searches[search]]])

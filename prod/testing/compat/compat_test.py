@@ -30,7 +30,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 from prod.testing.compat import (analyzers, archives, features, history, kinds,  # noqa: E402
                                  operations)
 from prod.testing.launcher.nodes import (Cluster, Failure, Programs, attempt,  # noqa: E402
-                                         expect_equal, retry, run)
+                                         eventually, expect_equal, retry, run)
 
 # Before cluster version 4, the peer addresses are part of a node's identity, so the cluster of
 # da933b8 opens only under the addresses that it was written with. No other test uses these hosts.
@@ -93,7 +93,9 @@ def check(cluster, expected):
     if has(expected, "kinds"):
         kinds.check(cluster)
     if has(expected, "analyzers"):
-        analyzers.check(cluster)
+        analyzers.check(cluster, analyzers.SAMPLES)
+    if has(expected, "analyzers_2"):
+        analyzers.check(cluster, analyzers.SAMPLES_2)
 
     cluster.cli("exec", "MATCH (a:Stop {number: 2}) SET a.seen = true "
                 "CREATE (a)-[:AFTER]->(:Upgraded {number: 100})")
@@ -145,6 +147,19 @@ class Cases:
 
     def single(self):
         self._reopen("single", size=1)
+        self._expect_extent_is_read()
+
+    def _expect_extent_is_read(self) -> None:
+        """A node would ignore an extent that it cannot read, and open a shortened manifest."""
+        self._unpack("single", below="shortened")
+        for extent in (self.folder / "shortened").rglob("GRAPHDB-EXTENT"):
+            manifest = extent.with_name(extent.with_name("CURRENT").read_text().strip())
+            synced = int.from_bytes(extent.read_bytes()[12:20], "little")
+            os.truncate(manifest, synced - 1)
+            with Cluster(self.folder / "shortened", self.programs, size=1) as cluster:
+                cluster.launch()
+                expect_equal("the node refuses to start", cluster.nodes[0].wait() != 0, True)
+                expect_match(cluster.nodes[0].log(), manifest.name)
 
     def cluster(self):
         self._reopen("cluster", size=3)
@@ -203,6 +218,21 @@ class Cases:
             cluster.start()
             expect_equal("members and placement", features.placement(cluster), placement)
             check(cluster, self.expected["members"])
+
+    def installing(self) -> None:
+        """The third node must read the staged file, so the others start only afterwards."""
+        self._unpack("installing")
+        with Cluster(self.folder, self.programs) as cluster:
+            *others, node = cluster.nodes
+            cluster.configure(node)
+            node.start()
+            eventually("the node finishes the installation", lambda: re.search(
+                "(?s)redoing the install.*installed a snapshot", node.log()))
+            for other in others:
+                cluster.configure(other)
+                other.start()
+            cluster.wait_healthy(*cluster.nodes)
+            check(cluster, self.expected["installing"])
 
     def _finish_migration(self, phase, *commands):
         self._unpack(phase)

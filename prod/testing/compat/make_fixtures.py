@@ -16,6 +16,7 @@ import shutil
 import struct
 import subprocess
 import sys
+import time
 from pathlib import Path
 from typing import Any, Callable
 
@@ -26,13 +27,17 @@ from prod.testing.compat import (analyzers, archives, features, history, kinds, 
                                  operations)
 from prod.testing.compat.archives import pack  # noqa: E402
 from prod.testing.drivers import wire_client as wire  # noqa: E402
-from prod.testing.launcher.nodes import Cluster, Programs, eventually, expect_equal  # noqa: E402
+from prod.testing.launcher.nodes import (PATIENCE_SECONDS, Cluster, Failure, Node,  # noqa: E402
+                                         Programs, eventually, expect_equal)
 
 _ROOT = Path(__file__).resolve().parents[3]
 # A node may try the addresses in its folders before it learns the new ones. No test listens here.
 _HOST = "127.93.59.90"
 _BACKFILL_KEYS_PER_SECOND = 20
 _FLUSHES_UNTIL_COMPACTION = 4
+_INSTALL_DELAYS = [0.02, 0.05, 0.01, 0.1, 0.005, 0.2]  # seconds from the staged file to the kill
+_START_SECONDS = 5
+_ZSTANDARD_MAGIC = bytes.fromhex("28b52ffd")
 # The held upgrade begins with the cluster of this release, which has a lower cluster version.
 _EARLIER_RELEASE = _ROOT / "prod/testing/compat/a48dfe6"
 
@@ -132,10 +137,10 @@ def make_single(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
         features.execute(cluster, kinds.FIRST_STATEMENTS + kinds.LATER_STATEMENTS)
         expect_equal("the analyzers", sorted(name for name, in cluster.rows(
             "CALL db.index.fulltext.listAvailableAnalyzers() YIELD analyzer RETURN analyzer")),
-            sorted(analyzers.SAMPLES))
-        analyzers.create(cluster)
+            sorted(analyzers.SAMPLES_2))
+        analyzers.create(cluster, analyzers.SAMPLES_2)
         features.wait_for_unique_keys(cluster)
-        extend_chain("users", "kinds", "analyzers")
+        extend_chain("users", "kinds", "analyzers_2")
         cluster.cli("snapshot", "create", snapshot)
         cluster.stop()
     pack(cluster.folder, out / "single.tar.xz")
@@ -147,7 +152,7 @@ def make_single(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
         restored.nodes[0].restore(delta, "--incremental")
     pack(restored.folder, out / "restored_users.tar.xz")  # restore marker 4
     restored.nodes[0].restore(files[-1], "--incremental")
-    pack(restored.folder, out / "restored.tar.xz")  # restore marker 5
+    pack(restored.folder, out / "restored.tar.xz")  # restore marker 6
     return {"single": states[-1], "restored_users": states[-2], "chain": states}
 
 
@@ -156,13 +161,13 @@ def make_cluster(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]
     with new_cluster(scratch / "cluster", programs, size=3) as cluster:
         cluster.start()
         write_first_half(cluster)
-        analyzers.create(cluster)
+        analyzers.create(cluster, analyzers.SAMPLES_2)
         features.create_users(cluster)
         cluster.stop()
         cluster.start()
         flushed = sorted(cluster.folder.rglob("*.sst"))
         write_second_half(cluster)
-        state = describe(cluster, "users", "kinds", "analyzers")
+        state = describe(cluster, "users", "kinds", "analyzers_2")
     # The engine has no write-ahead log: without a new table file it has lost the later writes.
     expect_equal("table files after the kill", sorted(cluster.folder.rglob("*.sst")), flushed)
     expect_equal("engines with table files", len({path.parent for path in flushed}), 3)
@@ -194,6 +199,50 @@ def make_members(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]
         state = {"placement": features.placement(cluster), "members": describe(cluster, "kinds")}
     pack(cluster.folder, out / "members.tar.xz")
     return state
+
+
+def kill_during_install(cluster: Cluster, node: Node, delay: float) -> bool:
+    """Returns whether the node must continue to install a compressed snapshot at its next start."""
+    def staged() -> list[Path]:
+        return list((node.home / "raft").rglob("stage-*"))
+
+    node.start()
+    deadline = time.monotonic() + PATIENCE_SECONDS
+    while not staged() and time.monotonic() < deadline:
+        time.sleep(0.001)
+    time.sleep(delay)
+    cluster.kill()
+    if not any(_ZSTANDARD_MAGIC in file.read_bytes() for file in staged()):
+        return False
+    kept = shutil.copytree(node.home, node.home.with_name("kept"))
+    node.log_file.unlink()
+    node.start()
+    time.sleep(_START_SECONDS)
+    node.kill()
+    continues = "redoing the install" in node.log()
+    shutil.rmtree(node.home)
+    kept.rename(node.home)
+    return continues
+
+
+def make_installing(programs: Programs, scratch: Path, out: Path) -> dict[str, Any]:
+    """All nodes were killed while the third one installed a Raft snapshot."""
+    for delay in _INSTALL_DELAYS:
+        shutil.rmtree(scratch / "installing", ignore_errors=True)
+        with new_cluster(scratch / "installing", programs, size=3) as cluster:
+            cluster.start()
+            write_first_half(cluster)
+            write_second_half(cluster)
+            state = describe(cluster, "kinds")
+            cluster.nodes[2].stop()
+            features.execute(cluster, ["UNWIND range(1, 30) AS i CREATE (:Missed)",
+                                       "MATCH (n:Missed) DELETE n"])
+            features.expect_refused(cluster.attempt("raft", "snapshot"), "node3 was not compacted",
+                                    status=3)
+            if kill_during_install(cluster, cluster.nodes[2], delay):
+                pack(cluster.folder, out / "installing.tar.xz")
+                return {"installing": state}
+    raise Failure("no kill fell into the installation of a snapshot")
 
 
 def make_migration(name: str, begin: Callable[[Cluster, Cluster], None], programs: Programs,
@@ -323,7 +372,7 @@ def make_recording(programs: Programs, scratch: Path, out: Path) -> dict[str, An
 
 
 _MAKERS: list[Callable[[Programs, Path, Path], dict[str, Any]]] = [
-    make_single, make_cluster, make_members,
+    make_single, make_cluster, make_members, make_installing,
     functools.partial(make_migration, "backfilling", copy_a_part),
     functools.partial(make_migration, "streaming", copy_and_follow),
     make_held, make_operations, make_encrypted_backup, make_recording,

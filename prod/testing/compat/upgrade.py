@@ -22,12 +22,14 @@ from prod.testing.compat.upgrade_writer import Writer  # noqa: E402
 from prod.testing.launcher.nodes import (Cluster, Failure, Node, Programs,  # noqa: E402
                                          expect_equal, retry)
 
-_OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5, "775458e": 9}
+_OLD_CLUSTER_VERSIONS = {"da933b8": 1, "a48dfe6": 5, "775458e": 9, "cfc64e6": 10}
 _NEW_CLUSTER_VERSION = 11
 _SWITCH_SECONDS = 5  # within which a version that is not held would rise
 _FEATURES_CLUSTER_VERSION = 5  # has everything that features.py creates
 _KINDS_CLUSTER_VERSION = 8  # the same for kinds.py and analyzers.py
 _HISTORY_CLUSTER_VERSION = 9  # has the continuous backup and the change feed
+_ANALYZERS_2_VERSION = 10
+_HEALTH_CLUSTER_VERSION = 10  # its programs report the health of the shards
 
 
 def with_cli(cluster: Cluster, programs: Programs) -> Cluster:
@@ -52,6 +54,7 @@ class Roll:
 
     def __init__(self, old: Cluster, new: Cluster, old_version: int, writes: int) -> None:
         self.old, self.new, self.old_version, self.writes = old, new, old_version, writes
+        self.old_judges = old_version >= _HEALTH_CLUSTER_VERSION
         self.writers = [Writer(old, "OldClient"), Writer(new, "NewClient")]
         self.history = History(old, new) if old_version >= _HISTORY_CLUSTER_VERSION else None
 
@@ -62,14 +65,14 @@ class Roll:
     def _switch(self, node: Node, side: Cluster) -> None:
         node.stop()
         self._keep_writing()
-        upgrade_mixed.check_outage(self.new, node)
+        upgrade_mixed.check_outage(self.new, node, self.old_judges)
         node.server = side.programs.server
         self.old.more = lambda _: {"upgrade": {"hold": True}} if side is self.new else {}
         self.old.configure(node)
         node.start()
         self.old.wait_healthy(*self.old.nodes)
         self._keep_writing()
-        upgrade_mixed.check_health(self.old, self.new)
+        upgrade_mixed.check_health(self.old, self.new, self.old_judges)
         if self.history:
             self.history.read_feed(side, node)
         print(f"{node.name} runs {node.server}", flush=True)
@@ -151,9 +154,10 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
         old.cli("exec", "CREATE CONSTRAINT FOR (a:OldClient) REQUIRE a.number IS UNIQUE")
         features.create_users(old)
     has_kinds = old_version >= _KINDS_CLUSTER_VERSION
+    samples = analyzers.SAMPLES_2 if old_version >= _ANALYZERS_2_VERSION else analyzers.SAMPLES
     if has_kinds:
         features.execute(old, kinds.FIRST_STATEMENTS + kinds.LATER_STATEMENTS)
-        analyzers.create(old)
+        analyzers.create(old, samples)
     roll = Roll(old, new, old_version, writes)
     roll.run()
     if has_features:
@@ -161,7 +165,7 @@ def upgrade(old: Cluster, new: Cluster, old_version: int, writes: int) -> str:
         features.check_users(new)
     if has_kinds:
         kinds.check(new)
-        analyzers.check(new)
+        analyzers.check(new, samples)
     check_old_cli(old, new)
     before = new.digest()
     new.kill()

@@ -10,8 +10,10 @@ _EXIT_REFUSED = 1
 _LARGE_TRANSACTION_NODES = 3000
 
 
-def _upgraded(new: Cluster) -> list[Node]:
-    return [node for node in new.nodes if node.running() and node.server == new.programs.server]
+def _judges(new: Cluster, old_judges: bool) -> list[Node]:
+    """Returns the running nodes whose program reports the health of the shards."""
+    return [node for node in new.nodes
+            if node.running() and (old_judges or node.server == new.programs.server)]
 
 
 def _expect_can_stop(new: Cluster, asked: Node, node: Node, status: int) -> None:
@@ -20,12 +22,12 @@ def _expect_can_stop(new: Cluster, asked: Node, node: Node, status: int) -> None
                  result.returncode, status)
 
 
-def check_health(old: Cluster, new: Cluster) -> None:
-    """Requires that all nodes run. An old node cannot tell, so it never permits a stop."""
+def check_health(old: Cluster, new: Cluster, old_judges: bool) -> None:
+    """Requires that all nodes run. A node that cannot judge the health never permits a stop."""
     def check(asked: Node) -> None:
         for side in (old, new):
             side.cli("cluster", "status", at=asked.client)
-        knows = asked in _upgraded(new)
+        knows = asked in _judges(new, old_judges)
         if knows:
             health = new.json("cluster", "status", at=asked.client)["health"]
             expect_equal(f"problems through {asked.name}", health["problems"], [])
@@ -36,7 +38,7 @@ def check_health(old: Cluster, new: Cluster) -> None:
         retry(PATIENCE_SECONDS, lambda: check(asked))
 
 
-def check_outage(new: Cluster, stopped: Node) -> None:
+def check_outage(new: Cluster, stopped: Node, old_judges: bool) -> None:
     """Requires that only `stopped` is down."""
     def names_it(asked: Node) -> None:
         health = new.json("cluster", "status", at=asked.client)["health"]
@@ -47,7 +49,7 @@ def check_outage(new: Cluster, stopped: Node) -> None:
     running = [node for node in new.nodes if node is not stopped]
     for asked, node in itertools.product(running, running):
         _expect_can_stop(new, asked, node, _EXIT_REFUSED)
-    for asked in _upgraded(new):
+    for asked in _judges(new, old_judges):
         retry(PATIENCE_SECONDS, lambda: names_it(asked))
 
 
