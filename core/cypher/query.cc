@@ -124,7 +124,7 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->uses_graph_ = analysis.uses_graph;
   plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {
-    plan->explained_ = {analysis.columns, analysis.writes,
+    plan->explained_ = {analysis.columns, analysis.has_updates,
                         analysis.changes_schema && !analysis.calls_builtin};
     plan->columns_ = {"plan"};
     plan->is_write_ = false;

@@ -120,7 +120,7 @@ absl::Status Analyzer::NoteWrite(uint32_t offset) {
   if (subqueries_ > 0) {
     return SyntaxError("InvalidClauseComposition", offset, "a subquery can't write");
   }
-  analysis_.writes = true;
+  analysis_.writes = analysis_.has_updates = true;
   ++updates_;
   if (!in_batches_) update_outside_batches_at_ = offset;
   return absl::OkStatus();

@@ -25,7 +25,8 @@ namespace graphdb::cypher {
 struct Analysis {
   std::vector<int> layout_widths;  // slots per layout id
   std::vector<std::string> columns;
-  bool writes = false;
+  bool writes = false;       // it needs the right to write, as does every statement in batches
+  bool has_updates = false;  // a clause or a procedure of it may change something
   bool inner_transactions = false;
   // The patterns that are matched and the procedures that may read the graph, counted in the order
   // of the text.

@@ -130,7 +130,7 @@ absl::Status Analyzer::NoteEffects(const CallClause& call, const BuiltinProcedur
     return SyntaxError("InvalidClauseComposition", call.begin,
                        absl::StrCat(call.procedure, " cannot be part of a subquery"));
   }
-  analysis_.inner_transactions = analysis_.writes = true;
+  analysis_.inner_transactions = analysis_.writes = analysis_.has_updates = true;
   return absl::OkStatus();
 }
 
