@@ -75,13 +75,14 @@ absl::Status Reservation::Hold(Part part, uint64_t bytes) {
   return absl::OkStatus();
 }
 
-// The size at least doubles, so the executions that are given up cost less than the last one.
-bool Reservation::ReserveAhead() {
+// The size normally doubles, so the executions that are given up cost less than the last one.
+bool Reservation::ReserveAhead(bool takes_the_rest) {
   GRAPHDB_CHECK(crowded_out());
   const uint64_t most = std::max(refused_bytes_, budget_.AttainableFor(UINT64_MAX));
-  for (const uint64_t factor : {4, 2}) {
-    const uint64_t bytes = std::max(held_, std::min(refused_bytes_ * factor, most));
-    if (!Resize(bytes)) continue;
+  const uint64_t rest = takes_the_rest ? (reserved_ + Spare()) / kStepBytes * kStepBytes : 0;
+  for (const uint64_t wanted : {refused_bytes_ * 4, refused_bytes_ * 2, rest}) {
+    const uint64_t bytes = std::min(wanted, most);
+    if (bytes < refused_bytes_ || !Resize(std::max(bytes, held_))) continue;
     ahead_ = bytes;
     refused_bytes_ = 0;
     return true;

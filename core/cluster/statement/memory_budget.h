@@ -50,8 +50,9 @@ class Reservation {
   // kResourceExhausted if the request is too large by itself, and otherwise with kUnavailable.
   absl::Status Hold(Part part, uint64_t bytes);
   // Reserves several times the size that was refused, for a new execution. Requires crowded_out().
-  // Returns false if the budget has no room yet.
-  bool ReserveAhead();
+  // With `takes_the_rest`, any spare memory above that size will do. Returns false if the budget
+  // has no room.
+  bool ReserveAhead(bool takes_the_rest);
   // Gives back what ReserveAhead has reserved and no part uses.
   void ReleaseAhead();
   // Must be called at the end. The destructor does not, because it may run after the node's.

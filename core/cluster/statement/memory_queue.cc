@@ -1,5 +1,6 @@
 #include "core/cluster/statement/memory_queue.h"
 
+#include <iterator>
 #include <utility>
 
 #include "core/base/check.h"
@@ -12,7 +13,9 @@ Task<bool> MemoryQueue::AwaitRoom(Statement& statement) {
   GRAPHDB_COVER("statement.waits_to_run_again");
   if (waiting_.empty()) moved_ = clock_.Monotonic();
   Completion<bool> reserved;
-  waiting_.emplace(statement.number(), Waiter{&statement, reserved});
+  const uint64_t bytes = statement.memory().bytes();
+  waiting_.emplace(statement.number(), Waiter{&statement, bytes, reserved});
+  held_bytes_ += bytes;
   statement.SetPhase(Statement::Phase::kWaitingForMemory);
   Advance();
   const bool has_room = co_await reserved;
@@ -22,21 +25,35 @@ Task<bool> MemoryQueue::AwaitRoom(Statement& statement) {
 }
 
 void MemoryQueue::Advance() {
-  if (waiting_.empty()) return;
-  const Instant now = clock_.Monotonic();
-  for (auto it = waiting_.begin(); it != waiting_.end();) {
-    Statement& statement = *it->second.statement;
-    const bool is_wanted = statement.stopped().ok();
-    const bool has_room = is_wanted && it == waiting_.begin() && statement.memory().ReserveAhead();
-    if (has_room) moved_ = now;
-    if (is_wanted && !has_room && now - moved_ < kPatience) {
-      ++it;
-      continue;
+  while (!waiting_.empty()) {
+    Reservation& memory = waiting_.begin()->second.statement->memory();
+    const bool gains_nothing = memory.Spare() + held_bytes_ >= budget_.AttainableFor(UINT64_MAX);
+    if (memory.ReserveAhead(/*takes_the_rest=*/gains_nothing)) {
+      moved_ = clock_.Monotonic();
+      Release(waiting_.begin(), /*has_room=*/true);
+    } else if (gains_nothing) {
+      Release(std::prev(waiting_.end()), /*has_room=*/false);
+    } else {
+      return;
     }
-    Completion<bool> reserved = std::move(it->second.reserved);
-    it = waiting_.erase(it);
-    reserved.Resolve(has_room);
   }
+}
+
+void MemoryQueue::Sweep() {
+  const bool is_stuck = clock_.Monotonic() - moved_ >= kPatience;
+  for (auto it = waiting_.begin(); it != waiting_.end();) {
+    const auto waiter = it++;
+    if (is_stuck || !waiter->second.statement->stopped().ok()) Release(waiter, /*has_room=*/false);
+  }
+  Advance();
+}
+
+void MemoryQueue::Release(Waiters::iterator waiter, bool has_room) {
+  GRAPHDB_CHECK_GE(held_bytes_, waiter->second.bytes);
+  held_bytes_ -= waiter->second.bytes;
+  Completion<bool> reserved = std::move(waiter->second.reserved);
+  waiting_.erase(waiter);
+  reserved.Resolve(has_room);
 }
 
 }  // namespace graphdb::cluster::statement

@@ -326,6 +326,18 @@ TEST_F(StatementTest, StatementsThatFitAloneTakeTurns) {
   ExpectIdle();
 }
 
+// Their requests alone take more than half of the budget.
+TEST_F(StatementTest, WaitingStatementsDoNotWaitForEachOther) {
+  options_.memory_budget_bytes = 8u << 20;
+  for (int i = 0; i < 10; ++i) Ask(WithText(Query(kHoldsMemory), std::string(80'000, 'x')));
+  Run(4000);
+  EXPECT_EQ(clients_.front().Rows(), 1u) << clients_.front().error().message();
+  for (const Client& client : clients_) {
+    EXPECT_TRUE(client.Rows() == 1 || client.error().reason() == v1::UNAVAILABLE_SHARD);
+  }
+  ExpectIdle();
+}
+
 TEST_F(StatementTest, MemoryThatIsNotFreedGivesATransientError) {
   options_.memory_budget_bytes = 8u << 20;
   Client& hoarder = Ask(WithText(Query(kManyRows), std::string(650'000, 'x')), /*reads=*/false);

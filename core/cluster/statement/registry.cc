@@ -51,7 +51,7 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
     : options_(options),
       env_(env),
       budget_(options.memory_budget_bytes, env.workers),
-      memory_queue_(env.clock),
+      memory_queue_(env.clock, budget_),
       last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
@@ -97,6 +97,9 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
     Finish(entry, {});
     return true;
   }
+  // The memory that becomes free goes first to the statements that wait to run again.
+  const bool is_large = budget_.LimitFor(entry->request_bytes) < budget_.bytes();
+  if (is_large && memory_queue_.size() > 0) return false;
   const absl::Status held =
       statement.memory().Hold(Reservation::Part::kRequest, entry->request_bytes);
   if (!held.ok()) {
@@ -219,7 +222,7 @@ void Registry::Sweep() {
   for (const auto& [number, entry] : entries_) running.push_back(entry);
   for (const EntryRef& entry : running) (void)entry->statement.Unread();
   Prioritize();
-  memory_queue_.Advance();
+  memory_queue_.Sweep();
   // Here a request may overtake one that is too large for now, and stopped ones leave.
   admitting_ = true;
   for (const EntryRef& entry : std::exchange(waiting_, {})) {

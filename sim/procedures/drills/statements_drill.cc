@@ -351,7 +351,7 @@ class StatementsDrill {
   void CrowdTheBudget() {
     console_.Note("let statements compete for the memory budget");
     const std::string read =
-        absl::StrCat("UNWIND range(1, 60) AS k WITH collect(toString(k) + $padding) AS held ",
+        absl::StrCat("UNWIND range(1, 45) AS k WITH collect(toString(k) + $padding) AS held ",
                      kShortOnAWorker, " + size(held)");
     const std::string mark = absl::StrCat("(d:Drill {mark: ", console_.rng().Below(1u << 30), "})");
     std::vector<StreamRef> readers(6);
