@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Runs libraries.mjs against three nodes, and again after one of them has been killed.
+"""Runs libraries.mjs and an MCP server against three nodes, and again with one node killed.
 
-    run_libraries.py GRAPHDB GRAPHDB-CLI FOLDER-WITH-THE-PACKAGES
+    run_libraries.py GRAPHDB GRAPHDB-CLI FOLDER-WITH-THE-PACKAGES MCP-NEO4J-CYPHER
 
 Each time, it also runs the tests that the npm package of @nhogs/nestjs-neo4j contains.
 """
@@ -18,6 +18,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(HERE.parents[2]))
 
 from prod.testing.launcher.nodes import Cluster, Programs, free_address  # noqa: E402
+from prod.testing.libraries import mcp_server  # noqa: E402
 
 # Of its 78 tests, one expects the agent string of a Neo4j server.
 NESTJS_TESTS = 77
@@ -57,16 +58,18 @@ def run_all(packages: Path, address: str) -> int:
 
 
 def main() -> int:
-    server, cli, packages = (Path(argument).resolve() for argument in sys.argv[1:])
+    server, cli, packages, mcp = (Path(argument).resolve() for argument in sys.argv[1:])
     with tempfile.TemporaryDirectory() as folder, \
             Cluster(Path(folder), Programs(server, cli)) as cluster:
         bolts = {node.name: free_address() for node in cluster.nodes}
         cluster.more = lambda node: {"bolt": {"listen_addr": bolts[node.name]}}
         cluster.start()
         address = bolts[cluster.nodes[0].name]
+        mcp_server.check(mcp, cluster, address)
         status = run_all(packages, address)
         cluster.nodes[2].kill()
         cluster.cli("exec", "CREATE (:Marker)")
+        mcp_server.check(mcp, cluster, address)
         return run_all(packages, address) or status
 
 
