@@ -45,20 +45,21 @@ class DerivedFilesTest(unittest.TestCase):
             tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR")))).resolve()
         programs = Programs(*(Path(argument).resolve() for argument in sys.argv[1:3]))
         self.cluster = self.enterContext(Cluster(folder, programs, size=1))
-        self.cluster.more = lambda _: {"query": {"read_cache": "256KiB", **query}}
+        self.cluster.more = lambda _: {"query": {"read_cache": "2MiB", **query}}
         self.node = self.cluster.nodes[0]
         self.node.server = make_wrapper(programs.server, folder)
-        self.plan = folder / "plan"
+        self.plan, self.hit = folder / "plan", folder / "plan.hit"
         self.cluster.start()
 
     def start_with_items(self):
+        """Their properties exceed the memory of the cache, and the rest does not."""
         self.start()
-        self.cluster.cli("exec",
-                         f"UNWIND range(0, {NODES - 1}) AS i CREATE (:Item {{cents: 3 * i}})")
+        self.cluster.cli("exec", f"UNWIND range(0, {NODES - 1}) AS i "
+                         f"CREATE (:Item {{cents: 3 * i, text: '{'x' * 150}'}})")
 
     def arm(self, fault, prefix):
         """The fault hits once."""
-        Path(f"{self.plan}.hit").unlink(missing_ok=True)
+        self.hit.unlink(missing_ok=True)
         draft = self.plan.with_suffix(".new")
         draft.write_text(f"{fault} {self.node.home}/data/{prefix}")
         draft.rename(self.plan)
@@ -117,13 +118,18 @@ class DerivedFilesTest(unittest.TestCase):
         self.start_with_items()
         lookups = (f"UNWIND range(0, {NODES - 1}) AS i "
                    "MATCH (n:Item {cents: 3 * i}) USING INDEX n:Item(cents) RETURN count(n)")
-        for builds, fault in enumerate(("flip last 20", "truncate middle 0"), 1):
-            self.arm(fault, "engine/load-")
+
+        def build_meets_fault():
+            self.cluster.cli("exec", "DROP INDEX by_cents IF EXISTS")
             self.cluster.cli("exec", "CREATE INDEX by_cents FOR (n:Item) ON (n.cents)")
             self.cluster.cli("exec", "CALL db.awaitIndexes()")
+            return self.hit.exists()
+
+        for faults, fault in enumerate(("flip last 12", "truncate middle 0"), 1):
+            self.arm(fault, "engine/load-")
+            eventually("the new cluster has the version that sorts", build_meets_fault)
             self.assertEqual(self.cluster.value(lookups), NODES)
-            self.assertEqual(self.node.log().count("the temporary file is damaged"), builds)
-            self.cluster.cli("exec", "DROP INDEX by_cents")
+            self.assertEqual(self.node.log().count("the temporary file is damaged"), faults)
 
     def test_a_damaged_download(self):
         server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), CsvHandler))
