@@ -132,6 +132,7 @@ TEST_F(SessionTest, AnUnknownOutcomeIsSettledInsteadOfBeingRetriedByTheDriver) {
   EXPECT_EQ(host_.sent(), "S");
   EXPECT_TRUE(host_.requests().front().request.retry());
   EXPECT_EQ(host_.requests().front().request.sequence(), sequence);
+  EXPECT_EQ(host_.requests().front().request.issued_unix_s(), 7u);
   End();
   EXPECT_EQ(host_.sent(), "SSS");
 }

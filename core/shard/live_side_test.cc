@@ -14,6 +14,7 @@
 #include "core/shard/control_reply.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/planted.h"
+#include "core/shard/records.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/testing/machine.h"
 #include "core/storage/packed_versions.h"
@@ -317,6 +318,29 @@ Side AfterCutover() {
   next.CopyRetries(old);
   next.Set(Role(v1::LIVE_PRIMARY, 2, 2, 6));
   return next;
+}
+
+TEST(LiveRetryTest, ARetryOfAForgottenSessionDoesNotRunAfterACutover) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.carries-floors", [] {
+    v1::ShardCommand upgrade;
+    upgrade.mutable_cluster_version()->set_version(kForgottenSessionsClusterVersion);
+    Side old(v1::LIVE_PRIMARY);
+    old.Run(upgrade);
+    old.Commit(1, 2, WriteOf(1), 1);
+    for (uint64_t floor = 3; floor < 20; ++floor) {
+      v1::ShardCommand command;
+      command.mutable_raise_floors()->set_start_ts_floor(3);
+      command.mutable_raise_floors()->set_dedupe_floor(3);
+      command.mutable_raise_floors()->mutable_marks()->set_expired_below(floor);
+      old.Run(command);
+    }
+    EXPECT_EQ(old.engine().map().count(DroppedKey(kShard, 5)), 0u);
+    Side next(v1::LIVE_FOLLOWER, 6);
+    next.Run(upgrade);
+    next.CopyRetries(old);
+    next.Set(Role(v1::LIVE_PRIMARY, 2, 2, 6));
+    return next.Fence(1, 60, 1).fence == v1::FENCE_UNKNOWN;
+  }));
 }
 
 TEST(LiveRetryTest, ARetryAcrossACutoverTakesEffectOnce) {

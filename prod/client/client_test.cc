@@ -21,11 +21,13 @@ class ScriptedTransport : public Transport {
     bool retry;
     uint64_t session;
     Duration timeout;
+    uint64_t issued;
   };
 
   Attempt Call(const std::string& address, const v1::ClientRequest& request, Duration timeout,
                OnResponse on_response) override {
-    seen.push_back({address, request.sequence(), request.retry(), request.session(), timeout});
+    seen.push_back({address, request.sequence(), request.retry(), request.session(), timeout,
+                    request.issued_unix_s()});
     v1::ClientResponse response;
     response.set_last(true);
     if (script.empty()) {
@@ -95,6 +97,22 @@ TEST(ClientTest, OnlyTheNextWriteResumesAnEarlierOne) {
   EXPECT_EQ(f.transport.seen[1].sequence, 5u);
   EXPECT_FALSE(f.transport.seen[2].retry);
   EXPECT_EQ(f.transport.seen[2].session, f.client.session());
+}
+
+TEST(ClientTest, EveryAttemptHasTheTimeOfIssueOfTheFirst) {
+  Fixture f;
+  f.transport.Break(/*maybe_ran=*/true);
+  f.client.SetNextTimeOfIssue(1234);
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  f.client.ResumeWrite(f.client.session(), f.client.sequence(), 3);
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  f.client.ResumeWrite(77, 1, 3);
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  EXPECT_TRUE(f.client.Batch({}).ok());
+  ASSERT_EQ(f.transport.seen.size(), 5u);
+  for (size_t i = 0; i < 3; ++i) EXPECT_EQ(f.transport.seen[i].issued, 1234u) << i;
+  EXPECT_EQ(f.transport.seen[3].issued, 0u) << "that of another process is unknown";
+  EXPECT_GT(f.transport.seen[4].issued, 1234u);
 }
 
 TEST(ClientTest, AnUnknownOutcomeIsGivenUpAfterSettleFor) {

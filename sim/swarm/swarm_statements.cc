@@ -91,6 +91,18 @@ void DrawLateAttempts(Random& rng, RunOptions* options) {
   clients.tardy_max = clients.late_max;
   options->knobs.txn_life_periods = 4;
   options->knobs.dedupe_retention_periods = 6;
+  if (rng.Chance(1, 2)) return;
+  // The shards forget the sessions too, and the clocks of the clients disagree.
+  options->duration = Duration::Seconds(20);
+  clients.lost_ppm = 300'000;
+  clients.late_ppm /= 2;
+  clients.late_max = clients.tardy_max = Duration::Seconds(18);
+  clients.tardy_ppm = 700'000;
+  clients.new_session_ppm = static_cast<uint32_t>(rng.Between(500'000, 1'000'000));
+  clients.dated_ppm = static_cast<uint32_t>(rng.Between(500'000, 1'000'000));
+  clients.clock_offset_max = Milliseconds(rng, 0, 4'000);
+  options->knobs.session_retention_periods = 2;
+  options->knobs.expired_sessions_max = static_cast<uint32_t>(rng.Below(2));
 }
 
 namespace {

@@ -5,6 +5,7 @@
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/planted.h"
+#include "core/shard/records.h"
 #include "core/shard/unique_keys.h"
 #include "core/txn/leader/retention_clock.h"
 #include "core/txn/testing/leader_testing.h"
@@ -63,6 +64,61 @@ TEST(RetentionTest, L5LeadersThatEachLastLessThanTheRetentionCollect) {
     EXPECT_EQ(l.Proposals(), proposals) << "an idle shard";
     return collected;
   }));
+}
+
+v1::FenceState Retry(Leader& l, uint64_t session, uint64_t sequence, uint32_t attempt) {
+  v1::ShardRequest request;
+  request.mutable_fence()->set_session(session);
+  request.mutable_fence()->set_sequence(sequence);
+  request.mutable_fence()->set_fence_ts(9000);
+  request.mutable_fence()->set_attempt(attempt);
+  l.Request(100 + session, request);
+  l.ApplyAll();
+  return l.ReplyTo(100 + session)->fence().state();
+}
+
+TEST(RetentionTest, T7NoMarkExpiresWhileTheClusterIsHeldAtVersion10) {
+  ShardLeaderOptions options = Leader::CollectsSoon();
+  options.session_retention_periods = 2;
+  options.expired_sessions_max = 0;
+  Leader l(options);
+  SwitchToQueue(l);
+  for (uint64_t round = 0; round < 5; ++round) {
+    v1::ShardRequest request = Leader::Writing(1100 + 100 * round, 1, false);
+    request.mutable_commit()->mutable_txn()->set_session(1 + round);
+    l.Request(1 + round, request);
+    if (l.Asks() > 0) l.AnswerOracle(1105 + 100 * round);
+    l.ApplyAll();
+    l.LetTimePass();
+  }
+  EXPECT_EQ(Retry(l, 1, 1100, 1), v1::FENCE_UNKNOWN);
+}
+
+TEST(RetentionTest, T7AnOldRequestIdDoesNotRunWhereMarksWereRemovedWithoutARecord) {
+  EXPECT_TRUE(shard::HoldsAndIsGuarded("rule-T7.unrecorded-marks", [] {
+    constexpr uint32_t kAttemptAfterADay = 24 * 3600 * 200;
+    Leader l;
+    SwitchToQueue(l);
+    EXPECT_EQ(Retry(l, 1, 1, kAttemptAfterADay), v1::FENCE_CLEAR);
+    std::string& stored = l.engine().mutable_map()[shard::StateKey(kShard)];
+    auto state = *shard::DecodeRecord<v1::ShardStateRecord>("state", stored);
+    state.mutable_collection()->set_session_floor(500);
+    stored = shard::EncodeRecord(state);
+    EXPECT_EQ(Retry(l, 2, 1, kAttemptAfterADay - 1), v1::FENCE_CLEAR);
+    return Retry(l, 3, 1, kAttemptAfterADay) == v1::FENCE_UNKNOWN;
+  }));
+}
+
+TEST(RetentionTest, M4AShardBelowVersion11RefusesTheFloorsOfACopy) {
+  Leader l;
+  SwitchToQueue(l);
+  v1::ShardRequest request;
+  v1::RetryRecord* const floors = request.mutable_control()->mutable_apply_copy()->add_retries();
+  floors->set_kind(v1::RetryRecord::FORGOTTEN);
+  floors->mutable_forgotten()->set_sequence(1);
+  l.Request(1, request);
+  l.ApplyAll();
+  EXPECT_EQ(l.ReplyTo(1)->status(), v1::SHARD_OLD_VERSION);
 }
 
 TEST(RetentionTest, TheAllowanceGrowsWhileAPartIsOpen) {

@@ -171,6 +171,8 @@ TEST_F(OperatingTest, ARequestIdFitsOnlyItsOwnStatement) {
   EXPECT_EQ(cli_.node.last_request.sequence(), first.sequence());
   EXPECT_TRUE(cli_.node.last_request.retry());
   EXPECT_GT(cli_.node.last_request.attempt(), first.attempt());
+  EXPECT_NE(first.issued_unix_s(), 0u);
+  EXPECT_EQ(cli_.node.last_request.issued_unix_s(), first.issued_unix_s());
   Expect({"exec", "--request-id", id, "CREATE ()"}, kUsage, "different statement");
   Expect({"exec", "--request-id", "", "CREATE ()"}, kUsage, "32 hexadecimal digits");
   id[0] = id[0] == '1' ? '2' : '1';

@@ -1,7 +1,12 @@
 #!/usr/bin/env python3
-"""The backlog of garbage on running nodes. The campaign `steady` watches it being removed."""
+"""Garbage and expired sessions on running nodes. The campaign `steady` watches their removal."""
 
+import itertools
 import re
+import select
+import socket
+import threading
+import time
 
 from cluster import ClusterTest, eventually, get, main
 
@@ -12,7 +17,82 @@ def values(cluster, name, labels=""):
         rf"^graphdb_collection_{name}\{{.*{labels}.*\}} (\S+)$", get(node, "/metrics")[1], re.M)]
 
 
+def relay_until(listener, address, marker):
+    """Relays one connection, but drops the answers once the client has sent `marker`."""
+    client = listener.accept()[0]
+    listener.close()
+    host, port = address.split(":")
+    with client, socket.create_connection((host, int(port))) as server:
+        sent = b""
+        try:
+            while True:
+                source = select.select([client, server], [], [])[0][0]
+                data = source.recv(65536)
+                if not data:
+                    return
+                if source is client:
+                    sent += data
+                    server.sendall(data)
+                elif marker not in sent:
+                    client.sendall(data)
+        except ConnectionError:
+            return
+
+
+def id_of_earlier_release(session, issued, statement):
+    """The request id that releases 775458e and cfc64e6 print."""
+    crc = 0xffffffff
+    for byte in f"{session} {issued} {len(statement)} {statement}".encode():
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
+    return f"{session:016x}{issued:08x}{crc ^ 0xffffffff:08x}"
+
+
 class CollectionTest(ClusterTest):
+    def lose_answer(self, cluster, statement):
+        """Returns the request id that `exec` prints when it gets no answer."""
+        listener = socket.create_server(("127.0.0.1", 0))
+        relay = f"127.0.0.1:{listener.getsockname()[1]}"
+        threading.Thread(target=relay_until, daemon=True,
+                         args=(listener, cluster.nodes[0].client, statement.encode())).start()
+        result = cluster.attempt("exec", "--timeout=3", statement, at=relay)
+        self.refused(result, 4, "Request id: ")
+        return re.search(r"Request id: (\w+)", result.stderr)[1]
+
+    def test_a_retry_does_not_run_again_after_its_session_is_forgotten(self):
+        cluster = self.cluster(size=1, shards=1)
+        cluster.more = lambda node: {"txn": {
+            "dedupe_retention": "30s", "session_retention": "30s", "expired_sessions_max": 0}}
+        cluster.start()
+        cluster.cli("exec", "CREATE (:Account {cents: 0})")
+        pay = "MATCH (a:Account) SET a.cents = a.cents + 100"
+        printed = self.lose_answer(cluster, pay)
+        eventually("the first attempt commits",
+                   lambda: cluster.value("MATCH (a:Account) RETURN a.cents") == 100)
+        earlier = id_of_earlier_release(int(printed[:16], 16), int(printed[16:24], 16), pay)
+        sessions = itertools.count(1)
+
+        def retry(request_id, statement):
+            return cluster.attempt("exec", "--request-id", request_id, statement).returncode
+
+        def retry_lost_request():
+            """Without a time of issue, it runs until the shard has forgotten a session."""
+            lost = id_of_earlier_release(next(sessions), int(time.time()), "CREATE ()")
+            return retry(lost, "CREATE ()")
+
+        self.assertEqual([retry(printed, pay), retry(earlier, pay), retry_lost_request()], [0] * 3)
+        rounds_after_forgetting = 0
+        for _ in range(300):
+            time.sleep(1)
+            cluster.cli("exec", "CREATE ()")
+            rounds_after_forgetting += retry_lost_request() == 4
+            statuses = [retry(printed, pay), retry(earlier, pay)]
+            self.assertEqual(cluster.value("MATCH (a:Account) RETURN a.cents"), 100)
+            if rounds_after_forgetting == 10:  # The shard removes marks every four seconds.
+                break
+        self.assertEqual((rounds_after_forgetting, statuses), (10, [4, 4]))
+
     def test_the_backlog_counts_updates_and_survives_a_node(self):
         cluster = self.cluster()
         cluster.more = lambda node: {"txn": {"version_retention": "1h"}}
