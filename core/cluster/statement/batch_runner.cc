@@ -5,7 +5,6 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/client/safe_retry.h"
 #include "core/cluster/statement/patient_client.h"
 #include "core/cluster/statement/worker_transaction.h"
 #include "core/cypher/value/error.h"
@@ -50,7 +49,7 @@ Task<absl::Status> BatchRunner::RunOne(cypher::InnerTransaction batch, uint64_t 
   absl::Status status;
   for (how.sequence = 1;; ++how.sequence) {  // ends when the statement is stopped
     GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped());
-    how.issued_unix_s = client::TimeOfIssue(statement_.WallUnixMilliseconds());
+    how.issued_unix_s = static_cast<uint64_t>(statement_.WallUnixMilliseconds() / 1000);
     status = co_await RunAndSettle(&running, how);
     // Only the new primary of a live migration could settle an earlier attempt.
     const bool open = absl::IsUnknown(status) || (running.unsettled && txn::IsMoved(status));
