@@ -73,25 +73,28 @@ class CollectionTest(ClusterTest):
         earlier = id_of_earlier_release(int(printed[:16], 16), int(printed[16:24], 16), pay)
         sessions = itertools.count(1)
 
-        def retry(request_id, statement):
-            return cluster.attempt("exec", "--request-id", request_id, statement).returncode
+        def retry(request_id, statement, timeout):
+            """The command keeps asking about an unknown outcome until its timeout."""
+            return cluster.attempt("exec", f"--timeout={timeout}", "--request-id", request_id,
+                                   statement).returncode
 
-        def retry_lost_request():
-            """Without a time of issue, it runs until the shard has forgotten a session."""
+        def retry_all(timeout):
+            # A lost request without a time of issue runs until the shard has forgotten a session.
             lost = id_of_earlier_release(next(sessions), int(time.time()), "CREATE ()")
-            return retry(lost, "CREATE ()")
+            statuses = [retry(printed, pay, timeout), retry(earlier, pay, timeout),
+                        retry(lost, "CREATE ()", timeout)]
+            self.assertEqual(cluster.value("MATCH (a:Account) RETURN a.cents"), 100)
+            return statuses
 
-        self.assertEqual([retry(printed, pay), retry(earlier, pay), retry_lost_request()], [0] * 3)
-        rounds_after_forgetting = 0
-        for _ in range(300):
+        self.assertEqual(retry_all(timeout=20), [0, 0, 0])
+        unknown_rounds = 0
+        for _ in range(100):
             time.sleep(1)
             cluster.cli("exec", "CREATE ()")
-            rounds_after_forgetting += retry_lost_request() == 4
-            statuses = [retry(printed, pay), retry(earlier, pay)]
-            self.assertEqual(cluster.value("MATCH (a:Account) RETURN a.cents"), 100)
-            if rounds_after_forgetting == 10:  # The shard removes marks every four seconds.
+            unknown_rounds = unknown_rounds + 1 if retry_all(timeout=1) == [4, 4, 4] else 0
+            if unknown_rounds == 3:  # The shard removes marks every four seconds.
                 break
-        self.assertEqual((rounds_after_forgetting, statuses), (10, [4, 4]))
+        self.assertEqual(unknown_rounds, 3)
 
     def test_the_backlog_counts_updates_and_survives_a_node(self):
         cluster = self.cluster()
