@@ -124,6 +124,42 @@ TEST_F(ArchiveTest, ChainsAndHistoriesAreNeverMixed) {
   EXPECT_EQ(RouteTo(0, std::string(32, 'b')), "4");
 }
 
+// The names are those of the format, and "moved" alone is what earlier releases wrote.
+TEST_F(ArchiveTest, VerifyNamesTheHolesAtAMigrationUntilTheyArePruned) {
+  const Piece full = Store(0, 5);
+  const Piece log = Store(1, 10);
+  const auto note = [&](const std::string& name) {
+    store_.objects[full.history + "/" + name] = EncodeObject("");
+  };
+  note("moved-00000000000000000010");
+  EXPECT_THAT(Verify().holes(), ElementsAre(HasSubstr("stops at timestamp 10 ")));
+  note("switched-00000000000000000010");
+  EXPECT_THAT(Verify().holes(), ElementsAre());
+  Store(0, 25, /*chain=*/20);
+  note("late-00000000000000000020");
+  note("forced-00000000000000000015");
+  EXPECT_THAT(Verify().holes(),
+              ElementsAre(HasSubstr("--arbiter-lost"), HasSubstr("timestamp 20 ")));
+  EXPECT_EQ(Verify().problem_count(), 0u);
+  store_.objects.erase(full.ObjectName());
+  store_.objects.erase(log.ObjectName());
+  EXPECT_THAT(Verify().holes(), ElementsAre());
+}
+
+TEST(NotesTest, TheStateKeepsTheNewestOnesAndARepeatedEditChangesNothing) {
+  v1::BackupState state;
+  const auto record_all = [&state] {
+    for (uint64_t at = kNotesMax + 2; at > 0; --at) {
+      RecordNote(MakeNote(v1::BackupNote::ENDS_EARLY, "h", Timestamp(at)), &state);
+    }
+    return state.SerializeAsString();
+  };
+  const std::string first = record_all();
+  EXPECT_EQ(record_all(), first);
+  ASSERT_EQ(state.notes_size(), kNotesMax);
+  EXPECT_EQ(state.notes(0).timestamp(), 3u);
+}
+
 TEST_F(ArchiveTest, VerifyNamesADamagedPartAndAForeignManifest) {
   const Piece full = Store(0, 5);
   const Piece log = Store(1, 10);

@@ -9,9 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/backup/chains.h"
 #include "core/cluster/backup/inspection.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/backup/steps.h"
+#include "core/cluster/backup/switch_holds.h"
 #include "core/cluster/backup/target_check.h"
 #include "core/cluster/control/past.h"
 
@@ -162,7 +164,7 @@ Task<absl::StatusOr<v1::MetaStateView>> Start(const Context& context, v1::MetaSt
     return absl::OkStatus();
   };
   if (!before.running() || before.token() != token) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await DropHold(context, meta, std::string()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await DropHold(context, meta));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, start));
   // What these two checks cannot finish is left to the periodic ones.
@@ -185,7 +187,9 @@ Task<absl::StatusOr<v1::MetaStateView>> Stop(const Context& context, v1::MetaSta
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, stop));
-  co_return co_await DropHold(context, meta, std::string());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await DropHold(context, meta));
+  (void)co_await ReleaseSwitchHolds(context, meta);  // they also expire
+  co_return meta;
 }
 
 Task<absl::StatusOr<v1::MetaStateView>> AskForFull(const Context& context, v1::MetaStateView meta) {

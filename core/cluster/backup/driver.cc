@@ -4,7 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
-#include "proto/live.pb.h"
+#include "core/cluster/backup/chains.h"
+#include "core/shard/records.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -51,8 +52,9 @@ void Driver::Tick() {
   const Duration interval =
       waits ? kWaitingPause
             : Duration::Milliseconds(static_cast<int64_t>(state.settings().flush_every_ms()));
-  const bool urgent = !waits && (!state.running() || !state.has_hold() || log_.failures > 0 ||
-                                 state.through().timestamp() == state.hold().begin());
+  const bool urgent =
+      !waits && (!state.running() || !state.has_hold() || log_.failures > 0 || IsComplete(state) ||
+                 state.through().timestamp() == state.hold().begin());
   // The interval may have been shortened.
   const bool due = !flush_due_.has_value() || now >= *flush_due_ || now + interval < *flush_due_;
   if (IsReady(log_) && (urgent || due)) {
@@ -76,13 +78,22 @@ void Driver::StartFullIfDue() {
   Start(&full_, ShipFullSnapshot(context_, &progress_), kLongPauseMax);
 }
 
-// When the roles of a live migration change, the backup does not wait for its next flush.
+// After a switch of a live migration, the backup waits neither for its next flush nor for the pause
+// after a failure. Only the shards of a source know of the switch.
 void Driver::NoticeMigration() {
-  const v1::LiveCell& cell = context_.host.Meta().live();
-  if (std::exchange(live_revision_, cell.revision()) == cell.revision()) return;
-  v1::LiveState live;
-  if (!live.ParseFromString(cell.state())) return;
-  if (std::exchange(live_epoch_, live.epoch()) != live.epoch()) flush_due_.reset();
+  const v1::BackupState& state = context_.host.Meta().backup();
+  if (hold_id_ != state.hold().id()) full_.retry_at.reset();
+  hold_id_ = state.hold().id();
+  for (uint16_t number = 0; number < context_.options.num_shards; ++number) {
+    const auto stored = shard::GetRecord<v1::ShardStateRecord>(context_.env.kv, "shard state",
+                                                               shard::StateKey(ShardId(number)));
+    if (!stored.ok() || !stored->has_value()) continue;
+    const uint64_t stream = (*stored)->live().role().stream();
+    if (std::exchange(live_stream_, stream) == stream) return;
+    flush_due_.reset();
+    log_.retry_at.reset();
+    return;
+  }
 }
 
 // A check that fails is simply repeated at the next turn. The log reports a target that is down.

@@ -47,8 +47,8 @@ class Driver {
   bool checking_ = false;
   std::optional<Instant> checked_at_;
   Patrol patrol_;
-  uint64_t live_revision_ = 0;
-  uint64_t live_epoch_ = 0;
+  uint64_t live_stream_ = 0;
+  std::string hold_id_;
 };
 
 }  // namespace graphdb::cluster::backup

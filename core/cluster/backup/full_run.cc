@@ -65,7 +65,10 @@ FullRun::FullRun(const control::Context& context, v1::MetaStateView meta, v1::Ru
       progress_(*progress),
       writer_(*store_, context.env.workers, PieceOfRun(run_), OptionsOfRun(context, backup_hold_)),
       file_(context.options.make_snapshot_writer()),
-      may_be_recorded_(run_.full().parts() > 0) {}
+      may_be_recorded_(run_.full().parts() > 0 || IsAtSwitch()),
+      any_role_(IsAtSwitch()) {
+  if (run_.full().parts() == 0) run_.set_encoder(EncoderVersion());
+}
 
 Task<absl::Status> FullRun::Write() {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Open());
@@ -83,9 +86,29 @@ void FullRun::LeaveVersions() {
   if (shared_hold_ != nullptr) std::exchange(shared_hold_, nullptr)->StopRenewing();
 }
 
+// `meta` was read after the timestamp was issued.
+SnapshotHeader FullRun::HeaderOf(v1::MetaStateView meta) const {
+  if (IsAtSwitch()) {
+    meta.set_id_bound(run_.id_bound());
+    *meta.mutable_schema()->mutable_indexes() = run_.catalog().indexes();
+    *meta.mutable_users()->mutable_users() = run_.catalog().users();
+  }
+  SnapshotHeader header;
+  header.cluster_id = context_.identity.cluster_id;
+  header.at = Timestamp(run_.full().moment().timestamp());
+  header.num_shards = context_.options.num_shards;
+  header.id_bound = meta.id_bound();
+  header.snapshot_id =
+      absl::StrFormat("%s%016x", backup_hold_.id().substr(0, 16), header.at.value());
+  header.indexes = schema::InForceThroughout((IsAtSwitch() ? meta : meta_).schema(), meta.schema());
+  header.history = control::HistoryOf(meta);
+  header.users = control::UsersOf(meta);
+  return header;
+}
+
 Task<absl::Status> FullRun::Open() {
   const Timestamp at(run_.full().moment().timestamp());
-  if (run_.versions_hold().empty()) {
+  if (run_.versions_hold().empty() && !IsAtSwitch()) {
     own_hold_ = control::Hold::ForReader(context_);
     own_hold_->TakeIfSlow(at);
   }
@@ -93,17 +116,9 @@ Task<absl::Status> FullRun::Open() {
   if (meta.copy().phase() != v1::COPY_IDLE) co_return absl::AbortedError("an import is running");
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta));
   GRAPHDB_CO_ASSIGN_OR_RETURN(shard::ShardMap map, shard::ShardMap::FromProto(meta.map()));
-  SnapshotHeader header;
-  header.cluster_id = context_.identity.cluster_id;
-  header.at = at;
-  header.num_shards = context_.options.num_shards;
-  header.id_bound = meta.id_bound();
-  header.snapshot_id = absl::StrFormat("%s%016x", backup_hold_.id().substr(0, 16), at.value());
-  header.indexes = schema::InForceThroughout(meta_.schema(), meta.schema());
-  header.history = control::HistoryOf(meta);
-  header.users = control::UsersOf(meta);
-  GRAPHDB_CO_RETURN_IF_ERROR(file_->Begin(header, writer_.data()));
+  GRAPHDB_CO_RETURN_IF_ERROR(file_->Begin(HeaderOf(meta), writer_.data()));
   source_.emplace(context_, std::move(map), at, run_.cursor());
+  if (any_role_) source_->ReadInAnyRole();
   if (run_.full().parts() > 0) co_return co_await Resume();
   co_return absl::OkStatus();
 }
@@ -182,7 +197,7 @@ Task<absl::Status> FullRun::EndPart() {
     co_return absl::OkStatus();
   }
   // Without a hold, the snapshot can be continued only while the shards have its versions anyway.
-  if (shared_hold_ == nullptr) {
+  if (shared_hold_ == nullptr && !IsAtSwitch()) {
     const std::shared_ptr<control::Hold> hold = control::Hold::ForReader(context_);
     const absl::Status taken = co_await hold->Take(Timestamp(run_.full().moment().timestamp()));
     if (taken.ok()) {

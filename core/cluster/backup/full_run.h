@@ -7,6 +7,8 @@
 //   2. A checkpoint is recorded only after its part is durable.
 //   3. A snapshot that has a checkpoint is marked as finishing before its manifest is written, and
 //      only if it has not been abandoned.
+//   4. The snapshot at a switch of a live migration has no other timestamp to begin again with. It
+//      is recorded with its header before its first part, and the backup's hold keeps its versions.
 //
 // Deterministic thread only.
 #pragma once
@@ -30,6 +32,8 @@ class FullRun {
   FullRun(const control::Context& context, v1::MetaStateView meta, v1::RunningFull run,
           StoreRef store, Progress* progress);
 
+  // For a chain that a switch has ended. Call it before Write.
+  void ReadInAnyRole() { any_role_ = true; }
   // Stores the remaining parts and the manifest.
   Task<absl::Status> Write();
   // Whether the meta group may have a checkpoint. If not, nobody else knows of the snapshot.
@@ -40,6 +44,8 @@ class FullRun {
   void LeaveVersions();
 
  private:
+  bool IsAtSwitch() const { return run_.has_catalog(); }
+  SnapshotHeader HeaderOf(v1::MetaStateView meta) const;
   Task<absl::Status> Open();
   Task<absl::Status> Resume();
   // Computes the checksums of the parts that other nodes have stored.
@@ -63,6 +69,7 @@ class FullRun {
   std::shared_ptr<control::Hold> shared_hold_;  // the one that the checkpoint names
   size_t elements_in_part_ = 0;
   bool may_be_recorded_;
+  bool any_role_;
 };
 
 }  // namespace graphdb::cluster::backup

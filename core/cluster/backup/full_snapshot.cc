@@ -2,12 +2,17 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/full_run.h"
+#include "core/cluster/backup/notes.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/control/past.h"
+#include "core/cluster/control/shard_control.h"
+#include "core/shard/cluster_version.h"
+#include "core/shard/hold_table.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -40,8 +45,9 @@ bool IsWorthContinuing(const v1::BackupState& state) {
 }
 
 // After other errors, the same snapshot would fail again, or its parts take room that the log
-// needs.
-bool IsInterruption(const absl::Status& status) {
+// needs. No other snapshot can replace the one at a switch, so it outlasts any error of the target.
+bool IsInterruption(const v1::RunningFull& run, const absl::Status& status) {
+  if (run.has_catalog()) return !absl::IsAborted(status) && !absl::IsDataLoss(status);
   return absl::IsUnavailable(status) || absl::IsCancelled(status) ||
          absl::IsDeadlineExceeded(status);
 }
@@ -60,7 +66,13 @@ Task<absl::Status> RemoveParts(const Context& context, std::string url, v1::Runn
 // The mark comes first, so that no node writes the manifest of parts that are being removed (B2).
 Task<absl::Status> Abandon(const Context& context, uint64_t at) {
   const Edit mark = [at](const v1::MetaStateView&, v1::BackupState* state) {
-    if (RunningAt(*state) == at) state->mutable_running_full()->set_abandoned(true);
+    if (RunningAt(*state) != at) return absl::OkStatus();
+    v1::RunningFull& run = *state->mutable_running_full();
+    if (!run.abandoned() && run.has_catalog() && run.backup_hold() == state->hold().id() &&
+        state->running()) {
+      RecordNote(MakeNote(v1::BackupNote::BEGINS_LATE, run.full().history(), Timestamp(at)), state);
+    }
+    run.set_abandoned(true);
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
@@ -82,18 +94,55 @@ Task<absl::Status> Abandon(const Context& context, uint64_t at) {
   co_return (co_await Update(context, meta, forget)).status();
 }
 
+// Makes the snapshot at a switch the running one.
+Task<absl::StatusOr<v1::MetaStateView>> BeginFirstFull(const Context& context,
+                                                       v1::MetaStateView meta) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await context.router.GetTimestamp());
+  uint64_t clock_ms = 0;
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await ReadMarks(context, now, now, &clock_ms)).status());
+  const std::string hold = meta.backup().hold().id();
+  const Edit begin = [&](const v1::MetaStateView&, v1::BackupState* state) {
+    if (state->has_running_full() || state->first_full().backup_hold() != hold) {
+      return absl::OkStatus();
+    }
+    *state->mutable_running_full() = state->first_full();
+    state->mutable_running_full()->mutable_full()->set_clock_ms(clock_ms);
+    state->clear_first_full();
+    return absl::OkStatus();
+  };
+  co_return co_await Update(context, std::move(meta), begin);
+}
+
+// Whether a switch has ended the chain. Its database may be the primary again by now, but a new
+// snapshot would then belong to a later chain.
+Task<absl::StatusOr<bool>> HasChainEnded(const Context& context, v1::MetaStateView meta) {
+  if (meta.cluster_version() < shard::kBackupSwitchClusterVersion) co_return false;
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                              co_await control::ControlAll(context, nothing));
+  bool ended = false;
+  for (const v1::ShardControlReply& one : shards) {
+    const auto hold = absl::c_find_if(one.holds(), [&meta](const v1::ShardHold& held) {
+      return held.id() == meta.backup().hold().id();
+    });
+    if (hold == one.holds().end()) co_return absl::CancelledError("");
+    ended = ended || shard::EndsAtSwitch(*hold);
+  }
+  co_return ended;
+}
+
 Task<absl::StatusOr<v1::RunningFull>> PlanRun(const Context& context, v1::BackupState state,
                                               StoreRef store) {
-  if (state.has_running_full()) co_return state.running_full();
+  if (state.running_full().full().parts() > 0) co_return state.running_full();
   // The marker then has the newest key, so that older keys can be retired in time.
   if (store->encrypts()) GRAPHDB_CO_RETURN_IF_ERROR(co_await WriteMarker(store, state.token()));
+  if (state.has_running_full()) co_return state.running_full();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp at, co_await context.router.GetTimestamp());
   uint64_t clock_ms = 0;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto marks, co_await ReadMarks(context, at, at, &clock_ms));
   v1::RunningFull run;
   run.set_backup_hold(state.hold().id());
   run.set_part_bytes(context.options.history.backup_part_bytes);
-  run.set_encoder(EncoderVersion());
   v1::FullBackup& full = *run.mutable_full();
   full.set_history(state.hold().history());
   full.mutable_moment()->set_timestamp(at.value());
@@ -118,7 +167,7 @@ Task<absl::Status> RecordFinished(const Context& context, v1::MetaStateView meta
 
 bool IsFullSnapshotDue(const v1::MetaStateView& meta) {
   const v1::BackupState& state = meta.backup();
-  if (state.has_running_full()) return true;
+  if (state.has_running_full() || state.has_first_full()) return true;
   if (!state.running() || !state.has_hold()) return false;
   if (!HasBase(state)) return true;
   const v1::FullBackup& last = *state.fulls().rbegin();
@@ -130,20 +179,26 @@ Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) 
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   if (!IsFullSnapshotDue(meta)) co_return absl::OkStatus();
   const v1::BackupState& state = meta.backup();
+  if (state.has_first_full() && !state.has_running_full()) {
+    co_return (co_await BeginFirstFull(context, meta)).status();
+  }
   if (state.has_running_full() && !IsWorthContinuing(state)) {
     co_return co_await Abandon(context, RunningAt(state));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, state.settings().url()));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::RunningFull planned, co_await PlanRun(context, state, store));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const bool ended, co_await HasChainEnded(context, meta));
+  if (ended && !state.has_running_full()) co_return absl::CancelledError("");
   FullRun run(context, meta, planned, store, progress);
+  if (ended) run.ReadInAnyRole();
   absl::Status status = co_await run.Write();
   progress->full_bytes = 0;
   if (status.ok()) {
     planned.mutable_full()->set_parts(run.writer().parts());
     status = co_await RecordFinished(context, meta, planned);
   }
-  if (!status.ok() && run.may_be_recorded() && IsInterruption(status)) {
+  if (!status.ok() && run.may_be_recorded() && IsInterruption(planned, status)) {
     run.LeaveVersions();
     co_return status;
   }

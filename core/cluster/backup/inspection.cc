@@ -12,6 +12,7 @@
 #include "core/cluster/api/moment.h"
 #include "core/cluster/backup/inventory.h"
 #include "core/cluster/backup/listing.h"
+#include "core/cluster/backup/notes.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/backup/target_check.h"
 #include "core/cluster/control/past.h"
@@ -109,14 +110,11 @@ absl::Status CheckNotInUse(const v1::BackupInventory& found, int64_t started_ms,
 // Objects that are not part of a backup stay.
 Task<absl::Status> RemovePage(control::JobRef job, env::ObjectStore& store,
                               const Objects& objects) {
-  const std::string& history = job->request.backup().forget().history();
   for (size_t first = 0; first < objects.size(); first += kRemovalsAtOnce) {
     std::vector<Completion<absl::Status>> removals;
     for (size_t i = first; i < std::min(first + kRemovalsAtOnce, objects.size()); ++i) {
       const std::string& name = objects[i].name;
-      if (ParseObjectName(name) || ParseMovedNote(name, history)) {
-        removals.push_back(store.Remove(name));
-      }
+      if (ParseObjectName(name) || ParseNote(name)) removals.push_back(store.Remove(name));
     }
     for (Completion<absl::Status>& removal : removals) GRAPHDB_CO_RETURN_IF_ERROR(co_await removal);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
@@ -163,6 +161,7 @@ Task<absl::StatusOr<v1::BackupInventory>> Inspect(control::JobRef job, v1::MetaS
     fulls.DeleteSubrange(0, 1);
   }
   CheckAgainstState(meta, &*inventory);
+  for (const std::string& hole : HolesOf(after)) AddHole(hole, &*inventory);
   if (options.verify && (inventory->problem_count() > 0 || after.backup().marker_missing())) {
     const absl::Status recorded = co_await CheckTarget(context, std::move(check));
     if (absl::IsUnavailable(recorded) || absl::IsDeadlineExceeded(recorded)) co_return recorded;

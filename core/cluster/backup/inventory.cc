@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/piece_reader.h"
 #include "core/cluster/backup/route.h"
@@ -12,6 +13,14 @@ namespace {
 
 bool IsLeftOut(const InventoryOptions& options, const Piece& piece) {
   return options.is_expired != nullptr && options.is_expired(piece.history, piece.full, piece.to);
+}
+
+// A hole no longer matters when the moments before it have been pruned.
+bool IsKept(const v1::BackupNote& note, const std::vector<Piece>& pieces) {
+  return absl::c_any_of(pieces, [&note](const Piece& piece) {
+    return piece.history == note.history() &&
+           (piece.full ? piece.to : piece.from).value() <= note.timestamp();
+  });
 }
 
 void Describe(const Chain& chain, v1::BackupInventory* inventory) {
@@ -60,10 +69,17 @@ void AddProblem(absl::string_view problem, v1::BackupInventory* inventory) {
   if (inventory->problems_size() < kProblemsMax) inventory->add_problems(std::string(problem));
 }
 
+void AddHole(const std::string& hole, v1::BackupInventory* inventory) {
+  if (inventory->holes_size() < kProblemsMax && !absl::c_linear_search(inventory->holes(), hole)) {
+    inventory->add_holes(hole);
+  }
+}
+
 Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
                                                         InventoryOptions options) {
+  Notes notes;
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<Chain> chains,
-                              co_await ListChains(store, options.retry, options.history));
+                              co_await ListChains(store, options.retry, options.history, &notes));
   if (options.refresh != nullptr) GRAPHDB_CO_RETURN_IF_ERROR(co_await options.refresh());
   v1::BackupInventory inventory;
   std::vector<Piece> all;
@@ -73,6 +89,9 @@ Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
       all.insert(all.end(), pieces->begin(), pieces->end());
     }
     Describe(chain, &inventory);
+  }
+  for (const v1::BackupNote& note : notes) {
+    if (IsHole(note) && IsKept(note, all)) AddHole(HoleText(note), &inventory);
   }
   inventory.set_pieces(all.size());
   for (const Piece& piece : all) inventory.set_bytes(inventory.bytes() + piece.bytes);

@@ -44,5 +44,6 @@ Task<absl::Status> VerifyPieces(env::ObjectStore& store, const InventoryOptions&
                                 const std::vector<Piece>& pieces, v1::BackupInventory* inventory);
 
 void AddProblem(absl::string_view problem, v1::BackupInventory* inventory);
+void AddHole(const std::string& hole, v1::BackupInventory* inventory);
 
 }  // namespace graphdb::cluster::backup

@@ -60,19 +60,6 @@ std::optional<PieceObject> ParseObjectName(absl::string_view name) {
   return object.piece.ObjectName(object.part) == name ? std::optional(object) : std::nullopt;
 }
 
-std::string MovedNoteName(const std::string& history, Timestamp through) {
-  return absl::StrFormat("%s/moved-%020d", history, through.value());
-}
-
-std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::string& history) {
-  uint64_t through = 0;
-  if (!absl::ConsumePrefix(&name, history) || !absl::ConsumePrefix(&name, "/moved-") ||
-      !absl::SimpleAtoi(name, &through)) {
-    return std::nullopt;
-  }
-  return Timestamp(through);
-}
-
 uint32_t EncoderVersion() { return ZSTD_versionNumber(); }
 
 std::string EncodeObject(absl::string_view content) {

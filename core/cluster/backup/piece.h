@@ -47,12 +47,6 @@ bool IsHistoryId(absl::string_view text);
 // Unset if the object is not one of a piece.
 std::optional<PieceObject> ParseObjectName(absl::string_view name);
 
-// The empty object which says that the database became the follower of a live migration after it
-// had written the chains of that history up to `through`.
-std::string MovedNoteName(const std::string& history, Timestamp through);
-// Returns `through`. Unset if the object is not such a note.
-std::optional<Timestamp> ParseMovedNote(absl::string_view name, const std::string& history);
-
 // EncodeObject gives the same bytes wherever this is the same.
 uint32_t EncoderVersion();
 std::string EncodeObject(absl::string_view content);

@@ -24,17 +24,23 @@ struct Candidate {
 };
 
 // A note sorts after the chains of its history.
-void NoteMove(absl::string_view name, std::vector<Chain>* chains) {
+void ApplyNote(const v1::BackupNote& note, std::vector<Chain>* chains) {
   for (Chain& chain : *chains) {
     const Piece& piece = (chain.logs.empty() ? chain.fulls : chain.logs).back();
-    const std::optional<Timestamp> through = ParseMovedNote(name, piece.history);
-    if (through.has_value() && piece.chain <= *through) chain.moved = true;
+    if (EndsChain(note) && piece.history == note.history() &&
+        piece.chain.value() <= note.timestamp()) {
+      chain.moved = true;
+    }
   }
 }
 
-void AddObject(const env::ObjectPage::Object& object, std::vector<Chain>* chains) {
+void AddObject(const env::ObjectPage::Object& object, std::vector<Chain>* chains, Notes* notes) {
+  if (const std::optional<v1::BackupNote> note = ParseNote(object.name)) {
+    if (notes != nullptr) AddNote(*note, notes);
+    return ApplyNote(*note, chains);
+  }
   std::optional<PieceObject> parsed = ParseObjectName(object.name);
-  if (!parsed.has_value()) return NoteMove(object.name, chains);
+  if (!parsed.has_value()) return;
   Piece& piece = parsed->piece;
   Piece* previous = nullptr;
   if (!chains->empty()) {
@@ -178,10 +184,10 @@ std::string WarnOfLaterChain(const std::vector<Chain>& chains, const Piece& last
 }  // namespace
 
 Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Retry retry,
-                                                    std::string prefix) {
+                                                    std::string prefix, Notes* notes) {
   std::vector<Chain> chains;
-  const VisitPage add = [&chains](const Objects& objects) {
-    for (const env::ObjectPage::Object& object : objects) AddObject(object, &chains);
+  const VisitPage add = [&chains, notes](const Objects& objects) {
+    for (const env::ObjectPage::Object& object : objects) AddObject(object, &chains, notes);
     return Finished(absl::OkStatus());
   };
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachPage(store, prefix, retry, add));

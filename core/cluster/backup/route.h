@@ -12,6 +12,7 @@
 
 #include "core/cluster/api/moment.h"
 #include "core/cluster/backup/listing.h"
+#include "core/cluster/backup/notes.h"
 #include "core/cluster/backup/piece.h"
 #include "core/env/object_store.h"
 #include "core/env/task.h"
@@ -35,8 +36,9 @@ struct Stretch {
 };
 
 // By history, and then from the oldest to the newest. `prefix` is a history, or empty for all.
+// `notes` may be null.
 Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Retry retry,
-                                                    std::string prefix);
+                                                    std::string prefix, Notes* notes = nullptr);
 
 // Oldest first. Every moment that the chain can restore lies in exactly one.
 std::vector<Stretch> StretchesOf(const Chain& chain);

@@ -6,12 +6,13 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cluster/backup/notes.h"
 #include "core/cluster/backup/piece.h"
 #include "core/cluster/control/past.h"
-#include "core/cluster/control/standing_hold.h"
+#include "core/shard/meta_past.h"
+#include "proto/live.pb.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -33,6 +34,25 @@ Task<bool> PauseOnNode(const control::Context& context, int failures) {
   if (failures >= kReadTriesMax) co_return false;
   (void)co_await context.router.Sleep(PauseAfter(failures, kReadPauseMax));
   co_return true;
+}
+
+// Release cfc64e6 and earlier ones leave no note when a cutover makes their cluster the primary.
+std::optional<v1::BackupNote> UnrecordedLateBegin(const v1::MetaStateView& meta) {
+  const v1::BackupState& state = meta.backup();
+  v1::LiveState live;
+  if (!live.ParseFromString(meta.live().state()) || !live.cluster_is_primary() ||
+      live.last_switch().unix_ms() != 0) {
+    return std::nullopt;
+  }
+  const uint64_t fence = live.last_switch().fence_timestamp();
+  const auto had_backup = [&state](const v1::MigrationAuditEntry& entry) {
+    return entry.event() == "cutover" && entry.unix_ms() >= state.started_unix_ms();
+  };
+  const auto is_later = [fence](const v1::BackupNote& note) { return note.timestamp() > fence; };
+  if (absl::c_none_of(live.audit(), had_backup) || absl::c_any_of(state.notes(), is_later)) {
+    return std::nullopt;
+  }
+  return MakeNote(v1::BackupNote::BEGINS_LATE, control::HistoryOf(meta).id, Timestamp(fence));
 }
 
 void AddActivity(const v1::BackupState& state, v1::BackupStatus* status) {
@@ -80,6 +100,7 @@ v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms) {
       status.has_newest() ? status.newest().unix_ms() : state.started_unix_ms();
   status.set_age_ms(static_cast<uint64_t>(std::max<int64_t>(now_unix_ms - since_ms, 0)));
   if (state.running()) AddActivity(state, &status);
+  for (std::string& hole : HolesOf(meta)) status.add_holes(std::move(hole));
   status.set_losses(state.losses());
   status.set_last_loss(state.last_loss());
   status.set_last_loss_unix_ms(state.last_loss_unix_ms());
@@ -97,29 +118,16 @@ bool IsExpired(const v1::MetaStateView& meta, const std::string& history, bool f
   return to < base || (to == base && (!full || GRAPHDB_MUTANT("rule-B3.keeps-base")));
 }
 
-Task<absl::StatusOr<v1::MetaStateView>> DropHold(const control::Context& context,
-                                                 v1::MetaStateView meta, std::string gap) {
-  if (!meta.backup().has_hold()) co_return meta;
-  const v1::StandingHold hold = meta.backup().hold();
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await control::ReleaseStandingHold(context, hold));
-  const int64_t now_ms = context.env.clock.WallUnixMilliseconds();
-  const Edit forget = [&](const v1::MetaStateView&, v1::BackupState* state) {
-    if (state->hold().id() != hold.id()) return absl::OkStatus();
-    state->clear_hold();
-    state->clear_waiting();  // release 775458e leaves it set when it takes a hold
-    if (gap.empty() || !state->running()) return absl::OkStatus();
-    state->set_gaps(state->gaps() + 1);
-    state->set_last_gap(gap);
-    state->set_last_gap_unix_ms(now_ms);
-    return absl::OkStatus();
-  };
-  if (!gap.empty()) {
-    GRAPHDB_COVER("backup.gap");
-    context.env.log.Log(env::LogLevel::kError, "backup",
-                        absl::StrCat("the backup has a gap, because ", gap,
-                                     "; it begins again with a full snapshot"));
+std::vector<std::string> HolesOf(const v1::MetaStateView& meta) {
+  Notes notes = meta.backup().notes();
+  if (const auto note = UnrecordedLateBegin(meta)) AddNote(*note, &notes);
+  std::vector<std::string> holes;
+  for (const v1::BackupNote& note : notes) {
+    if (IsHole(note) && note.timestamp() >= meta.backup().pruned_below()) {
+      holes.push_back(HoleText(note));
+    }
   }
-  co_return co_await Update(context, std::move(meta), forget);
+  return holes;
 }
 
 absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::string& url) {
@@ -153,6 +161,20 @@ Task<absl::Status> ReadMarker(StoreRef store, std::string token) {
   co_return absl::NotFoundError(absl::StrCat(
       "the target lacks the object ", MarkerName(token), "; all nodes must reach the same folder ",
       "or bucket under its URL. If it was emptied, run `backup start` again"));
+}
+
+absl::StatusOr<std::vector<v1::CatalogVersion>> ReadCatalogs(const control::Context& context,
+                                                             const v1::MetaStateView& meta,
+                                                             Timestamp from, Timestamp to) {
+  std::vector<v1::CatalogVersion> versions;
+  for (uint64_t i = meta.past().first_catalog(); i < meta.past().next_catalog(); ++i) {
+    GRAPHDB_ASSIGN_OR_RETURN(v1::CatalogVersion version,
+                             shard::ReadCatalogVersion(context.env.kv, i));
+    if (version.timestamp() > to.value()) break;
+    if (version.timestamp() <= from.value()) versions.clear();
+    versions.push_back(std::move(version));
+  }
+  return versions;
 }
 
 Task<absl::StatusOr<std::vector<shard::TimeMark>>> ReadMarks(const control::Context& context,

@@ -29,9 +29,8 @@ v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms);
 // Whether no moment from the horizon on needs the piece.
 bool IsExpired(const v1::MetaStateView& meta, const std::string& history, bool full, Timestamp to);
 
-// Releases the hold and removes it from the state. With a `gap`, it also records that reason.
-Task<absl::StatusOr<v1::MetaStateView>> DropHold(const control::Context& context,
-                                                 v1::MetaStateView meta, std::string gap);
+// Describes the holes in the period that is kept.
+std::vector<std::string> HolesOf(const v1::MetaStateView& meta);
 
 absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::string& url);
 // Outlasts about half a minute of failures. `context` outlives the result.
@@ -44,6 +43,12 @@ std::string MarkerName(const std::string& token);
 Task<absl::Status> WriteMarker(StoreRef store, std::string token);
 // kNotFound if the target does not have it.
 Task<absl::Status> ReadMarker(StoreRef store, std::string token);
+
+// The version of the indexes and users that is in force at `from`, followed by those up to `to`.
+// The meta group keeps them from the checkpoint on.
+absl::StatusOr<std::vector<v1::CatalogVersion>> ReadCatalogs(const control::Context& context,
+                                                             const v1::MetaStateView& meta,
+                                                             Timestamp from, Timestamp to);
 
 // Returns the marks from the one that has `from` through the one that has `to`, as far as they are
 // known. The last one is at or above `to`. `clock_ms` receives a reading of PastState.clock_ms.

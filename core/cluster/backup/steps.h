@@ -26,11 +26,6 @@ struct Progress {
   Instant verified_at;
 };
 
-// For a backup without a hold. Returns whether this database follows a live migration, and records
-// in that case that the backup waits.
-Task<absl::StatusOr<bool>> WaitIfFollower(const control::Context& context, v1::MetaStateView meta,
-                                          StoreRef store);
-
 // Takes or drops the hold as needed, and stores the changes since the last piece (rule B2).
 Task<absl::Status> ShipLog(const control::Context& context, const Progress& progress);
 

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/listing.h"
+#include "core/cluster/backup/notes.h"
 #include "core/cluster/backup/period.h"
 #include "core/cluster/backup/piece_reader.h"
 #include "core/cluster/backup/survey.h"
@@ -69,6 +70,7 @@ class TargetCheck {
     if (!marked.ok()) co_return marked_ ? marked : co_await Record();
     const absl::Status listed = co_await List();
     if (absl::IsDeadlineExceeded(listed)) co_return listed;
+    if (!listed.ok()) notes_.Clear();  // an end may seem early, because its second object is unseen
     if (listed.ok()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Compare());
     if (options_.patrol != nullptr) {
       list_warning_ = ListWarning(context_, listed);
@@ -95,7 +97,10 @@ class TargetCheck {
 
   Task<absl::Status> AddPage(const Objects& objects) {
     auto added = OnWorker(context_.env.workers, kCheckLane, "backup.survey", [this, &objects] {
-      for (const env::ObjectPage::Object& object : objects) survey_.Add(object);
+      for (const env::ObjectPage::Object& object : objects) {
+        survey_.Add(object);
+        if (const auto note = ParseNote(object.name)) AddNote(*note, &notes_);
+      }
       return true;
     });
     (void)co_await added;
@@ -191,6 +196,10 @@ class TargetCheck {
       state->set_marker_missing(!marked_);
       if (list_warning_.has_value()) state->set_list_warning(*list_warning_);
       if (remove_warning_.has_value()) state->set_remove_warning(*remove_warning_);
+      // An earlier release has recorded its holes only in the target.
+      for (const v1::BackupNote& note : notes_) {
+        if (IsHole(note) && note.timestamp() >= state->pruned_below()) RecordNote(note, state);
+      }
       const uint64_t losses = state->losses();
       if (loss_.has_value() && !GRAPHDB_MUTANT("rule-B9.loss-recorded")) {
         RecordLoss(*loss_, now_ms, state);
@@ -222,6 +231,7 @@ class TargetCheck {
   // A check with a time limit does not wait for the target.
   const Retry retry_ = options_.until.has_value() ? nullptr : RetryOnNode(context_);
   Survey survey_;
+  Notes notes_;
   bool marked_ = true;
   std::optional<Loss> loss_;
   std::optional<std::string> list_warning_;  // unset if it was not tested

@@ -6,9 +6,11 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cluster/control/switch_hold.h"
 #include "core/cluster/live/side.h"
 #include "core/cluster/live/side_indexes.h"
 #include "core/cluster/live/state.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/live_side.h"
 
 namespace graphdb::cluster::live {
@@ -65,7 +67,8 @@ Task<absl::Status> UndoCopies(control::JobRef job, ControlReplies replies, uint6
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, ControlReplies replies) {
+Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, ControlReplies replies,
+                              bool is_arbiter) {
   uint64_t highest = 0;
   uint64_t id_bound = 0;
   for (const v1::ShardControlReply& shard : replies) {
@@ -78,7 +81,16 @@ Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, Control
   role.clear_stream();
   v1::ShardControl control;
   *control.mutable_live_role()->mutable_role() = std::move(role);
-  control.mutable_live_role()->set_serves_from(above.value());
+  v1::SetLiveRole& set = *control.mutable_live_role();
+  set.set_serves_from(above.value());
+  if (highest != 0 && context.router.ClusterVersion() >= shard::kBackupSwitchClusterVersion) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+    set.mutable_last_switch()->set_unix_ms(context.env.clock.WallUnixMilliseconds());
+    control::AddSwitchHold(context, meta, Timestamp(highest), &set);
+    if (set.has_backup_hold()) {
+      set.mutable_backup_hold()->mutable_hold()->set_primary_lost(!is_arbiter);
+    }
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await control::ControlAll(context, std::move(control)));
   if (WhyWritesAreRefused(replies).empty()) co_return absl::OkStatus();
   co_return absl::AbortedError("a shard has not left the migration; run the command again");
@@ -143,7 +155,8 @@ control::JobResult LeaveMigration(control::JobRef job) {
     }
     role.set_epoch(role.epoch() + 1);
   }
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await ServeAgain(context, std::move(role), replies));
+  const bool is_arbiter = store.Known().migration_id() == id;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ServeAgain(context, std::move(role), replies, is_arbiter));
   if (Summarize(context, replies).state().read_only()) {
     state->set_note("the database is also read-only; run `graphdb-cli readonly disable`");
   }

@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/hold.h"
+#include "core/cluster/control/switch_hold.h"
 #include "core/cluster/control/version_gate.h"
 #include "core/cluster/live/bolt_addresses.h"
 #include "core/cluster/live/checked_page.h"
@@ -71,7 +72,8 @@ absl::Status CheckAssignment(const v1::SetLiveRole& set) {
   const v1::LiveRole& role = set.role();
   if (set.ByteSizeLong() > kAssignmentBytesMax || role.migration_id().empty() ||
       !v1::LiveMode_IsValid(role.mode()) || role.epoch() > kTimestampMax ||
-      set.base() > kTimestampMax || set.serves_from() != 0) {
+      set.base() > kTimestampMax || set.serves_from() != 0 || set.has_backup_hold() ||
+      set.last_switch().timestamp() > kTimestampMax) {
     return absl::InvalidArgumentError("the role is malformed");
   }
   return absl::OkStatus();
@@ -88,6 +90,31 @@ Task<absl::StatusOr<Timestamp>> EnsureRaised(const Context& context, uint64_t ti
   co_return co_await RaiseAllocators(context, timestamp_bound, id_bound);
 }
 
+// Completes the entry that lets a side serve after a switch. Clients are waiting, so the two calls
+// to the meta group overlap.
+Task<absl::Status> PrepareToServe(const Context& context, const v1::AssignRole& assign,
+                                  v1::SetLiveRole* set) {
+  using Meta = absl::StatusOr<v1::MetaStateView>;
+  const bool carries_backup = context.router.ClusterVersion() >= shard::kBackupSwitchClusterVersion;
+  Completion<Meta> read;
+  if (carries_backup) {
+    Spawn(context.MetaState(), [read](Meta meta) mutable { read.Resolve(std::move(meta)); });
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const Timestamp above,
+      co_await EnsureRaised(context, assign.timestamp_bound(), assign.id_bound()));
+  set->set_serves_from(above.value());
+  if (!carries_backup) co_return absl::OkStatus();
+  const Meta meta = co_await read;
+  GRAPHDB_CO_RETURN_IF_ERROR(meta.status());
+  control::AddSwitchHold(context, *meta, Timestamp(assign.timestamp_bound()), set);
+  // An arbiter of release cfc64e6 or earlier does not tell the time.
+  if (set->last_switch().unix_ms() == 0) {
+    set->mutable_last_switch()->set_unix_ms(context.env.clock.WallUnixMilliseconds());
+  }
+  co_return absl::OkStatus();
+}
+
 SideResult Assign(JobRef job, v1::AssignRole assign) {
   const Context& context = job->context;
   GRAPHDB_CO_RETURN_IF_ERROR(CheckAssignment(assign.set()));
@@ -99,10 +126,11 @@ SideResult Assign(JobRef job, v1::AssignRole assign) {
   set.mutable_hold()->set_created_unix_ms(context.env.clock.WallUnixMilliseconds());
   const v1::LiveMode mode = set.role().mode();
   if (shard::ServesClients(mode) && assign.timestamp_bound() != 0) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        const Timestamp above,
-        co_await EnsureRaised(context, assign.timestamp_bound(), assign.id_bound()));
-    set.set_serves_from(above.value());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await PrepareToServe(context, assign, &set));
+  }
+  // An arbiter of release cfc64e6 or earlier tells the fence timestamp only as the base.
+  if (mode == v1::LIVE_FOLLOWER && !set.has_last_switch() && !set.attach() && set.base() != 0) {
+    set.mutable_last_switch()->set_timestamp(set.base());
   }
   // A transaction that was prepared on all its shards before they stopped serving may still commit.
   const std::function<bool(const v1::ShardControlReply&)> settled = [mode](const auto& shard) {

@@ -60,6 +60,10 @@ v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, 
   // After a switch, a source without this migration is not the database that took part in it.
   set->set_attach(state.switches() == 0);
   set->set_base(state.stream().base());
+  if (state.switches() != 0) {
+    set->mutable_last_switch()->set_timestamp(state.last_switch().fence_timestamp());
+    set->mutable_last_switch()->set_unix_ms(state.last_switch().unix_ms());
+  }
   if (side != PrimaryOf(state)) return assign;
   set->mutable_hold()->set_id(
       absl::StrFormat("%s%016x", state.migration_id().substr(0, 16), state.stream().id()));

@@ -37,6 +37,7 @@ Task<absl::Status> Cancel(const Context& context, StateStore& store, uint64_t ep
 
 Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveState state,
                           Stream::Fenced fenced) {
+  const int64_t now_ms = context.env.clock.WallUnixMilliseconds();
   const StateStore::Edit decide = [&](v1::LiveState* next) {
     // A cancelled switch has unfenced the primary, which may have taken writes since.
     const bool current = GRAPHDB_MUTANT("rule-M3.decision-is-conditional")
@@ -47,6 +48,7 @@ Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveSta
     next->set_cluster_is_primary(!next->cluster_is_primary());
     next->set_switches(next->switches() + 1);
     next->mutable_last_switch()->set_fence_timestamp(fenced.timestamp);
+    next->mutable_last_switch()->set_unix_ms(now_ms);
     next->mutable_last_switch()->set_id_bound(fenced.id_bound);
     next->mutable_last_switch()->set_digest(HexOf(fenced.primary.digest()));
     next->mutable_last_switch()->clear_feed_loss();

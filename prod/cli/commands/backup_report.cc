@@ -67,6 +67,7 @@ std::string BackupText(const v1::BackupStatus& status) {
     line("Gaps:", absl::StrCat(status.gaps(), "; the last at ",
                                MomentTimeText(status.last_gap_unix_ms()), ": ", status.last_gap()));
   }
+  for (const std::string& hole : status.holes()) line("Hole:", hole);
   if (status.losses() > 0) {
     line("Losses:",
          absl::StrCat(status.losses(), "; the last found at ",
@@ -100,7 +101,8 @@ Json BackupJson(const v1::BackupStatus& status) {
           {"losses", status.losses()},
           {"last_loss", status.last_loss()},
           {"waiting", status.waiting()},
-          {"warnings", List(status.warnings())}};
+          {"warnings", List(status.warnings())},
+          {"holes", List(status.holes())}};
 }
 
 std::string InventoryText(const v1::BackupInventory& inventory, bool verified) {
@@ -116,11 +118,16 @@ std::string InventoryText(const v1::BackupInventory& inventory, bool verified) {
   }
   for (const std::string& problem : inventory.problems())
     absl::StrAppend(&out, "problem: ", EscapeControl(problem), "\n");
+  for (const std::string& hole : inventory.holes())
+    absl::StrAppend(&out, "hole: ", EscapeControl(hole), "\n");
   return absl::StrCat(out, verified ? "verified " : "", Count(inventory.pieces(), "piece"), ", ",
                       BytesText(inventory.bytes()),
                       verified || inventory.problem_count() > 0
                           ? ", " + Count(inventory.problem_count(), "problem")
                           : "",
+                      inventory.holes().empty()
+                          ? ""
+                          : ", " + CountText(inventory.holes_size(), "hole") + " at a migration",
                       "\n");
 }
 
@@ -131,7 +138,8 @@ Json InventoryJson(const v1::BackupInventory& inventory) {
               {"pieces_verified", inventory.pieces_verified()},
               {"bytes", inventory.bytes()},
               {"problem_count", inventory.problem_count()},
-              {"problems", List(inventory.problems())}};
+              {"problems", List(inventory.problems())},
+              {"holes", List(inventory.holes())}};
   for (const v1::BackupRange& range : inventory.ranges()) {
     out["ranges"].push_back({{"history", range.history()},
                              {"first", MomentJson(range.first())},

@@ -1,8 +1,11 @@
 #include "prod/cli/migrate/backup_warning.h"
 
 #include <algorithm>
+#include <chrono>
+#include <thread>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "prod/cli/migrate/calls.h"
 
@@ -11,6 +14,8 @@ namespace {
 
 // A side that is down must not hold up the command.
 constexpr Duration kBackupAnswerWithin = Duration::Seconds(3);
+constexpr auto kPollHoldsEvery = std::chrono::milliseconds(200);
+constexpr int kBackupPollsMax = 10;
 
 // A release or a cluster version without continuous backup has none.
 absl::StatusOr<v1::BackupStatus> BackupOf(client::Client* side) {
@@ -27,6 +32,16 @@ absl::StatusOr<v1::BackupStatus> BackupOf(client::Client* side) {
   return error;
 }
 
+// A follower keeps the hold of its backup until the target has every commit before the switch.
+bool HasUnstoredCommits(client::Client* follower) {
+  v1::AdminRequest request;
+  request.mutable_hold()->set_list(true);
+  const absl::StatusOr<v1::AdminResponse> response = follower->Admin(std::move(request));
+  return response.ok() && absl::c_any_of(response->holds().holds(), [](const v1::HoldInfo& hold) {
+           return hold.kind() == v1::HOLD_BACKUP && hold.keeps_changes() && hold.lost().empty();
+         });
+}
+
 bool StepApplies(MigrationStep step, const v1::MigrationStatus& status) {
   if (step == MigrationStep::kAfterCutover) return status.cluster_is_primary();
   if (step == MigrationStep::kAfterRollback) return IsRunning(status);
@@ -34,6 +49,25 @@ bool StepApplies(MigrationStep step, const v1::MigrationStatus& status) {
 }
 
 }  // namespace
+
+void WarnOfUnstoredCommits(Invocation& call, const v1::MigrationStatus& status) {
+  if (status.switches() == 0) return;
+  ConnectOptions options =
+      status.cluster_is_primary() ? SourceTarget("", status) : ConnectOptions();
+  options.long_running = false;
+  options.timeout = std::min(call.timeout(), kBackupAnswerWithin);
+  client::Client* const follower = call.Connect(options);
+  if (follower == nullptr) return;
+  for (int poll = 0; poll < kBackupPollsMax; ++poll) {
+    if (!HasUnstoredCommits(follower)) return;
+    std::this_thread::sleep_for(kPollHoldsEvery);
+  }
+  const char* const name = status.cluster_is_primary() ? "the source" : "the cluster";
+  PrintError(
+      absl::StrCat("warning: the backup of ", name, " has not stored its last commits yet; keep ",
+                   name, " running until `graphdb-cli backup status` shows `waiting` there"),
+      call.console());
+}
 
 void WarnAboutBackup(Invocation& call, MigrationStep step, const std::string& source) {
   const Duration limit = std::min(call.timeout(), kBackupAnswerWithin);

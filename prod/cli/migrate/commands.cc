@@ -76,6 +76,8 @@ ExitCode Change(Invocation& call, const v1::MigrateRequest& request, const Outco
   if (request.has_rollback() && response->changed()) {
     WarnAboutBackup(call, MigrationStep::kAfterRollback);
   }
+  if (request.has_finalize() || request.has_abort())
+    WarnOfUnstoredCommits(call, response->status());
   return kOk;
 }
 

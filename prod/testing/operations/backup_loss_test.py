@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """A backup on real nodes says when it cannot be restored, has ended or lacks a right, and heals."""
 
+import datetime
 import json
 import re
 import threading
+import time
 
 from cluster import SERVER, ClusterTest, eventually, get, main
 from prod.testing.launcher.nodes import attempt
@@ -197,6 +199,90 @@ class BackupLossTest(ClusterTest):
         self.assertTrue(warns("cutover"))
         self.assertTrue(warns("postflight", "--observe", "1ms", "--skip", "writes"))
         self.assertTrue(warns("finalize"))
+
+    def migration_with_backups(self):
+        """Returns the source, the cluster and their targets. Neither backup flushes by itself."""
+        old, new = self.cluster(1), self.cluster(1)
+        targets = {side: self.folder() / "target" for side in (old, new)}
+        old.start()
+        new.start()
+        eventually("a recent cluster version", lambda: all(
+            side.json("cluster", "status")["cluster_version"] >= 10 for side in (old, new)))
+        # The shards of a new cluster gain four versions a second, and no command shows theirs.
+        time.sleep(3)
+        new.cli("migrate", "start", "--source", old.addresses())
+        for side, target in targets.items():
+            side.cli("backup", "start", "--to", f"file:{target}", "--flush-every", "1h")
+        eventually("the source has a full snapshot", lambda: status(old)["newest"])
+        return old, new, targets
+
+    def test_every_commit_around_the_switches_is_in_one_of_the_backups(self):
+        old, new, targets = self.migration_with_backups()
+        commits = []
+
+        def commit(side):
+            at = side.json("exec", "CREATE ()")["timestamp"]
+            time.sleep(0.01)
+            commits.append((side, at, datetime.datetime.now(datetime.timezone.utc).isoformat()))
+            time.sleep(0.01)
+
+        def switch(command, primary, follower):
+            new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
+            commit(primary)
+            new.cli("migrate", command)
+            commit(follower)
+
+        switch("cutover", old, new)
+        # Without its marker, a target counts as not mounted.
+        markers = [next(target.glob("target-*")) for target in targets.values()]
+        for marker in markers:
+            marker.rename(marker.with_suffix(".hidden"))
+        switch("rollback", new, old)
+        switch("cutover", old, new)
+        # The time marks of the last second do not survive a crash.
+        time.sleep(1.5)
+        for side in (old, new):
+            side.kill()
+            side.start()
+        finalized = new.attempt("migrate", "finalize")
+        for marker in markers:
+            marker.with_suffix(".hidden").rename(marker)
+        new.cli("backup", "start", "--to", f"file:{targets[new]}", *FAST)
+        wait_current(new)
+        eventually("the source has stored everything", lambda: status(old)["state"] == "waiting")
+
+        for count, (side, timestamp, moment) in enumerate(commits, 1):
+            for at in (timestamp, moment):
+                self.restores(count, f"file:{targets[side]}", "--at", at)
+        self.assertEqual(finalized.returncode, 0)
+        self.assertIn("keep the source running", finalized.stderr)
+        for side in (old, new):
+            self.assertEqual((status(side)["gaps"], status(side)["holes"]), (0, []))
+            self.assertEqual(side.json("backup", "verify")["holes"], [])
+        self.assertNotIn("backup", old.cli("hold", "list"))
+
+        # Release cfc64e6 writes no such object.
+        for note in targets[old].glob("*/switched-*"):
+            note.unlink()
+        self.assertIn("may be in neither backup",
+                      old.cli("backup", "verify", "--from", f"file:{targets[old]}"))
+        old.cli("backup", "start", "--to", f"file:{targets[old]}")
+        self.assertIn("may be in neither backup", old.cli("backup", "status"))
+
+    def test_a_forced_switch_is_reported_as_a_hole(self):
+        old, new, targets = self.migration_with_backups()
+        new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
+        migration = new.json("migrate", "cutover")["migration_id"]
+        eventually("the source follows", lambda: status(old)["state"] == "waiting")
+        new.kill()
+        old.cli("readonly", "disable", "--arbiter-lost", "--migration-id", migration)
+        at = old.json("exec", "CREATE ()")["timestamp"]
+        old.cli("backup", "start", "--to", f"file:{targets[old]}", *FAST)
+        wait_current(old)
+        self.restores(1, f"file:{targets[old]}", "--at", at)
+        for words in (("status",), ("verify",), ("verify", "--from", f"file:{targets[old]}")):
+            [hole] = old.json("backup", *words)["holes"]
+            self.assertIn("--arbiter-lost", hole)
 
 
 if __name__ == "__main__":

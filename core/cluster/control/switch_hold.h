@@ -1,0 +1,27 @@
+// The hold that a side of a live migration takes for its continuous backup when it becomes the
+// primary (rule B11). It keeps the graph of that moment and every later change.
+//
+// Invariants:
+//   1. Its id names the backup, so a backup that was started later does not use it.
+//   2. It expires unless the backup renews it, so no hold lasts that nobody knows of.
+//
+// Deterministic thread only.
+#pragma once
+
+#include <cstdint>
+
+#include "core/cluster/control/context.h"
+
+namespace graphdb::cluster::control {
+
+inline constexpr uint64_t kSwitchHoldMs = 86'400'000;
+
+// Adds the hold to the entry that lets a follower serve clients, if a backup is running. No version
+// of the follower is above `copied_through`.
+void AddSwitchHold(const Context& context, const v1::MetaStateView& meta, Timestamp copied_through,
+                   v1::SetLiveRole* set);
+
+// Whether `hold` was taken at a switch for the backup that `meta` describes.
+bool IsSwitchHoldOf(const v1::MetaStateView& meta, const v1::ShardHold& hold);
+
+}  // namespace graphdb::cluster::control
