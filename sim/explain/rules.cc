@@ -86,6 +86,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"searches", "a search gives the same answer as a scan of all elements"},
     {"single-writer", "at most one of the two databases serves clients"},
     {"state-equality", "replicas that have applied the same entries hold the same data"},
+    {"switch-backups", "every commit and time of a live migration is in one of its two backups"},
     {"state-machine-safety", "at most one entry is committed at an index"},
     {"scrub", "a scrub finds exactly the damage that exists, and no intact copy is lost"},
     {"statements", "a gateway lists, limits, interleaves and stops its statements as documented"},

@@ -71,10 +71,19 @@ void DrawMembers(uint64_t seed, RunOptions* options) {
   if (LivePlanOf(*options->migration).cluster_nodes == 1) options->reshape_mean = Duration();
 }
 
+// A third of the live migrations have a backup on both sides.
+void DrawBackups(uint64_t seed, MigrationPlan* plan) {
+  constexpr uint32_t kChoices[] = {0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3};
+  LivePlan live = LivePlanOf(*plan);
+  live.backup = kChoices[StreamSeed(seed, "swarm.live_backups", 0) % std::size(kChoices)];
+  plan->live = LivePlanText(live);
+}
+
 void DrawLive(uint64_t seed, RunOptions* options) {
   Random rng(StreamSeed(seed, "swarm.live_plan", 0));
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
+  DrawBackups(seed, &*options->migration);
   DrawSmallNodes(seed, rng, options);
   DrawRuns(options);
   DrawMembers(seed, options);
@@ -125,6 +134,7 @@ void DrawLiveMigration(Random& rng, RunOptions* options) {
   options->migration =
       DrawLivePlan([&rng](uint32_t bound) { return static_cast<uint32_t>(rng.Below(bound)); });
   DrawResharding(options->seed, &*options->migration);
+  DrawBackups(options->seed, &*options->migration);
   FitPlanToRun(options);
   DrawMembers(options->seed, options);
 }

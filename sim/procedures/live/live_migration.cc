@@ -10,6 +10,7 @@
 #include "sim/procedures/live/live_ending.h"
 #include "sim/procedures/live/operator_tasks.h"
 #include "sim/procedures/live/stray_proxy.h"
+#include "sim/procedures/live/switch_backups.h"
 
 namespace graphdb::sim {
 namespace {
@@ -66,7 +67,7 @@ class LiveMigration final : public Activity {
     }
     parts_.proxies.StartAll();
     parts_.application.driver().ConnectTo(Gateways(parts_.network, parts_.proxies.hosts()));
-    return parts_.clients.SetUp() && parts_.application.CreateData();
+    return parts_.clients.SetUp() && parts_.application.CreateData() && both_backups_.Start();
   }
 
   void Start() override {
@@ -89,6 +90,9 @@ class LiveMigration final : public Activity {
       if (deployment_.ended() || parts_.terminals.cluster_lost()) break;
       if (step.action == Action::kReuse) break;  // EndMigration performs it
       if (PrimaryIsFinal()) backups_.StartOn(deployment_.primary());
+      if (step.action == Action::kCutover || step.action == Action::kRollback) {
+        both_backups_.BeforeSwitch();
+      }
       PerformStep(step, parts_, deferred_);
     }
     result_.steps_not_reached = deferred_.waiting();
@@ -98,7 +102,7 @@ class LiveMigration final : public Activity {
 
   bool Finish() override {
     parts_.proxies.StartAll();
-    if (!parts_.reshaper.Finish() || !EndMigration(parts_)) return false;
+    if (!parts_.reshaper.Finish() || !EndMigration(parts_) || !both_backups_.Finish()) return false;
     if (parts_.application.empty() && !backups_.wanted()) return true;
     backups_.StartOn(deployment_.primary());
     parts_.application.Start();
@@ -136,6 +140,7 @@ class LiveMigration final : public Activity {
   LiveParts parts_;
   DeferredSteps deferred_{parts_};
   StrayProxy stray_{deployment_, parts_.network};
+  SwitchBackups both_backups_{deployment_, parts_.terminals, parts_.watch, parts_.history};
 };
 
 }  // namespace
