@@ -23,7 +23,7 @@ namespace {
 constexpr long kConnectSeconds = 10;
 constexpr long kSilentSeconds = 20;
 constexpr long kSecondsMax = 540;
-constexpr size_t kXmlTagsMax = 50'000;  // a page of 1,000 objects has about 20,000
+constexpr size_t kXmlTagsMax = 50'000;
 constexpr int kXmlDepthMax = 32;
 constexpr size_t kQuotedBytesMax = 200;
 constexpr absl::string_view kErrorCodePayload = "graphdb/aws-error-code";

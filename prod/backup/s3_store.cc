@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/functional/function_ref.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -21,6 +22,25 @@
 
 namespace graphdb::backup {
 namespace {
+
+constexpr int kPageObjects = 1000;
+
+// A server may ignore max-keys, and a large page has more tags than ParseXml accepts. So each
+// object is parsed by itself and passed to `visit`. Returns the rest of the page, or an empty tree.
+Xml ParseListing(absl::string_view body, absl::FunctionRef<void(const Xml&)> visit) {
+  constexpr absl::string_view kEnd = "</Contents>";
+  std::string rest;
+  for (size_t end = body.find(kEnd); end != absl::string_view::npos; end = body.find(kEnd)) {
+    const size_t begin = body.substr(0, end).find("<Contents");
+    if (begin == absl::string_view::npos) return {};
+    const Xml object = ParseXml(std::string(body.substr(begin, end + kEnd.size() - begin)));
+    if (object.count("Contents") != 1) return {};
+    visit(object.get_child("Contents"));
+    rest.append(body.data(), begin);
+    body.remove_prefix(end + kEnd.size());
+  }
+  return ParseXml(absl::StrCat(rest, body));
+}
 
 // A bucket with Object Lock demands a checksum. Content-MD5 is the one that every service knows.
 std::vector<std::string> ContentHeaders(const std::string* content) {
@@ -66,7 +86,7 @@ class S3Store final : public BlockingStore {
     do {  // A server may send an empty page before the last one.
       // This version of libcurl signs the parameters in the order given, so they are sorted.
       std::string query = token.empty() ? "" : "continuation-token=" + QueryEscaped(token) + "&";
-      query += "list-type=2";
+      query += absl::StrCat("list-type=2&max-keys=", kPageObjects);
       if (!prefix_.empty()) query += "&prefix=" + QueryEscaped(prefix_);
       if (!after.empty() && token.empty()) query += "&start-after=" + QueryEscaped(prefix_ + after);
       GRAPHDB_ASSIGN_OR_RETURN(const std::string body, Request("GET", "/?" + query, nullptr));
@@ -81,17 +101,18 @@ class S3Store final : public BlockingStore {
  private:
   absl::Status ParsePage(const std::string& body, const std::string& after, env::ObjectPage* page,
                          std::string* token) const {
-    const Xml xml = ParseXml(body);
+    const Xml xml = ParseListing(body, [&](const Xml& object) {
+      const std::string key = object.get("Key", "");
+      absl::string_view name = key;
+      if (!absl::ConsumePrefix(&name, prefix_) || name <= after) return;
+      page->objects.push_back({std::string(name), object.get("Size", uint64_t{0})});
+    });
     const auto result = xml.get_child_optional("ListBucketResult");
     if (!result.has_value()) {
       return absl::UnavailableError(
-          "the answer is not a list of objects; check that the endpoint is an S3 server");
-    }
-    for (const auto& [tag, element] : *result) {
-      const std::string key = element.get("Key", "");
-      absl::string_view name = key;
-      if (tag != "Contents" || !absl::ConsumePrefix(&name, prefix_) || name <= after) continue;
-      page->objects.push_back({std::string(name), element.get("Size", uint64_t{0})});
+          absl::StrContains(body, "<ListBucketResult")
+              ? "the S3 server has sent a list of objects that is incomplete or not valid XML"
+              : "the answer is not a list of objects; check that the endpoint is an S3 server");
     }
     absl::c_sort(page->objects, [](const auto& a, const auto& b) { return a.name < b.name; });
     page->more = result->get("IsTruncated", "") == "true";

@@ -78,7 +78,8 @@ ExitCode Report(const absl::Status& status, const Console& console) {
   const bool ran_long =
       error.has_batches() || absl::StrContains(error.message(), "timed out after ");
   const bool repeated = absl::StrContains(error.message(), " attempts in ");
-  if ((absl::IsDeadlineExceeded(status) && (!ran_long || repeated)) ||
+  const bool of_a_bucket = absl::StrContains(error.message(), " S3 server");
+  if ((absl::IsDeadlineExceeded(status) && (!ran_long || repeated) && !of_a_bucket) ||
       absl::StrContains(error.message(), "no leader")) {
     console.err << "A shard is available only while a majority of its replicas is up; check "
                    "`graphdb-cli cluster status`.\n";

@@ -21,6 +21,9 @@ from prod.testing.launcher.nodes import free_address
 KEY_ID, SECRET = "graphdb-test", "a/secret+of=the-test"
 ROLE = "arn:aws:iam::123456789012:role/graphdb+test"
 PAGE_OBJECTS = 3
+LARGE_PAGE_OBJECTS = 10_000
+OBJECT_FIELDS = ("<LastModified>2026-01-02T03:04:05Z</LastModified><ETag>&#34;0&#34;</ETag><Owner>"
+                 "<ID>0</ID><DisplayName>a</DisplayName></Owner><StorageClass>S</StorageClass>")
 # What the mode flaky answers in turn. None stands for an answer that breaks off.
 PASSING_FAULTS = ((503, "SlowDown"), (500, "InternalError"), None, (429, "TooManyRequests"),
                   (400, "RequestTimeout"), (502, ""), (400, "Throttling"))
@@ -211,11 +214,18 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def listing(self, query: dict[str, str]) -> bytes:
         found = sorted((key, len(body)) for key, body in list(self.server.objects.items())
                        if key.startswith(query["prefix"]) and key > query.get("start-after", ""))
-        rows = "".join(f"<Contents><Key>{key}</Key><Size>{size}</Size></Contents>"
-                       for key, size in found[:PAGE_OBJECTS])
-        more = json.dumps(len(found) > PAGE_OBJECTS)
-        return (f'<?xml version="1.0"?><ListBucketResult><IsTruncated>{more}</IsTruncated>'
+        modes, count, fields = self.server.modes, PAGE_OBJECTS, ""
+        if "large-pages" in modes:
+            count, fields = LARGE_PAGE_OBJECTS, OBJECT_FIELDS
+        if "no-max-keys" not in modes:
+            count = min(count, int(query.get("max-keys", count)))
+        self.server.largest_page = max(self.server.largest_page, len(found[:count]))
+        rows = "".join(f"<Contents><Key>{key}</Key><Size>{size}</Size>{fields}</Contents>"
+                       for key, size in found[:count])
+        more = json.dumps(len(found) > count)
+        page = (f'<?xml version="1.0"?><ListBucketResult><IsTruncated>{more}</IsTruncated>'
                 f"{rows}</ListBucketResult>").encode()
+        return page[:-30] if "cut-list" in modes else page
 
     do_GET = do_PUT = do_POST = do_DELETE = serve
 
@@ -229,6 +239,9 @@ class FaultyS3(http.server.ThreadingHTTPServer):
       flaky    Every request fails once, with one of PASSING_FAULTS.
       down     Connections are closed without an answer.
       no-list  Listing is forbidden.
+      large-pages  A list has up to 10,000 objects with all fields, as before SeaweedFS 3.96.
+      no-max-keys  The parameter max-keys is ignored.
+      cut-list     A list lacks its end.
 
     The token service accepts `identity_token`. Its sessions stay valid until they are revoked.
     """
@@ -238,6 +251,7 @@ class FaultyS3(http.server.ThreadingHTTPServer):
         self.address = f"127.0.0.1:{self.server_port}"
         self.objects: dict[str, bytes] = {}
         self.status = 200
+        self.largest_page = 0
         self.modes = set(modes)
         self.identity_token = "hush.first.token"
         self.session_seconds = 3600

@@ -76,6 +76,22 @@ class S3Test(ClusterTest):
         self.refused(attempt(CLI, "--config", config_file, "backup", "list", "--from", URL), 1,
                      "status 403 (AccessDenied")
 
+    def test_a_server_with_large_pages(self):
+        server = self.mock("large-pages")
+        cluster = self.backed_up(1, s3_settings(self.folder(), server.address))
+        config_file = cluster.nodes[0].config_file
+        with server.lock:
+            server.objects.update({f"graph/0-filler/{i}": b"" for i in range(5000)})
+        self.expect_restored("restored 1 node ", config_file)
+        self.assertEqual(server.largest_page, 1000)
+        server.modes.add("no-max-keys")
+        self.expect_restored("restored 1 node ", config_file)
+        server.modes = {"cut-list"}
+        for result in (self.restore(config_file),
+                       cluster.attempt("--timeout", 2, "backup", "verify")):
+            self.assertIn("list of objects that is incomplete", result.stderr)
+            self.assertNotIn("majority", result.stderr)
+
     def test_a_web_identity_is_renewed_with_the_current_token(self):
         server, token = self.mock(), self.folder() / "token"
         token.write_text(server.identity_token + "\n")
