@@ -65,10 +65,12 @@ struct GrpcNetwork::Impl {
   Links& LinksTo(const std::string& name) {
     Links& made = by_name[name];
     if (made.main != nullptr) return made;
-    const auto make_channel = [this](const std::string& address) {
+    const auto make_channel = [this](const std::string& address, const std::string& tls_host) {
       const auto tls =
           options.reload_channel_tls ? options.reload_channel_tls() : options.channel_tls;
-      return grpc::CreateCustomChannel(address, ChannelCredentials(tls), arguments);
+      grpc::ChannelArguments own = arguments;
+      if (tls.has_value() && !tls_host.empty()) own.SetSslTargetNameOverride(tls_host);
+      return grpc::CreateCustomChannel(address, ChannelCredentials(tls), own);
     };
     for (const bool urgent : {false, true}) {
       (urgent ? made.urgent : made.main) = std::make_shared<PeerLink>(PeerLinkOptions{
@@ -98,8 +100,15 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   auto impl = std::make_unique<Impl>(std::move(options));
   const GrpcNetworkOptions& in = impl->options;
   GRAPHDB_ASSIGN_OR_RETURN(impl->arguments, ChannelArgumentsOf(in));
-  impl->service = std::make_unique<PeerServiceImpl>(PeerServiceOptions{
-      &impl->trust, in.loop, in.log, &impl->counters, impl->receiver, impl->strangers});
+  const auto note_source = [self = impl.get()](const std::string& peer,
+                                               const std::weak_ptr<const std::string>& host) {
+    const Impl::Links& links = self->LinksTo(peer);
+    links.main->NoteSource(host);
+    links.urgent->NoteSource(host);
+  };
+  impl->service = std::make_unique<PeerServiceImpl>(
+      PeerServiceOptions{&impl->trust, in.loop, in.log, &impl->counters, impl->receiver,
+                         impl->strangers, note_source});
   grpc::ServerBuilder builder;
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);

@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <mutex>
 #include <thread>
 
@@ -74,6 +75,9 @@ class TestNode {
 
   void Send(NodeId to, std::string message) {
     loop_.Post("test.send", [this, to, message] { network_->Send(to, message); });
+  }
+  void SetClusterKey(const std::string& key) {
+    loop_.Post("test.key", [this, key] { network_->SetClusterKeys(key, ""); });
   }
   // Queues `count` large messages and then an urgent one, in one event.
   void SendBulkAndUrgent(NodeId to, int count) {
@@ -220,7 +224,7 @@ TEST(PeerLinkTest, EveryAttemptLooksForThePeerAnew) {
   TestLog log;
   TransportCounters counters;
   int channels = 0;
-  const auto make_channel = [&](const std::string&) {
+  const auto make_channel = [&](const std::string&, const std::string&) {
     const int place = channels++ == 0 ? 2 : 1;
     return grpc::CreateChannel(ports.address(place), grpc::InsecureChannelCredentials());
   };
@@ -229,6 +233,40 @@ TEST(PeerLinkTest, EveryAttemptLooksForThePeerAnew) {
       PeerLinkOptions{&trust, "b", make_channel, &loop, &log, &counters});
   link->Direct("b:9000", /*dormant=*/false);
   std::thread thread([&] { loop.Run(); });
+  EXPECT_TRUE(Eventually([&] { return counters.connected.load() == 1; })) << log.text();
+  loop.Stop();
+  thread.join();
+  loop.DropAll();
+  link->Stop();
+}
+
+TEST(PeerLinkTest, ALearnedAddressIsUsedOnlyIfItsNodeHasTheKey) {
+  const ReservedPorts ports(3);
+  TestNode b(NodeId(1), {{"a", ports.address(0)}, {"b", ports.address(1)}});
+  b.SetClusterKey("of another cluster");
+  SystemClock clock;
+  QueueLoop loop(&clock);
+  TestLog log;
+  TransportCounters counters;
+  const std::string named = absl::StrCat("b.test:", ports.port(1));
+  std::atomic<int> guesses = 0;
+  const auto make_channel = [&](const std::string& address, const std::string& tls_host) {
+    guesses += address != named;
+    EXPECT_EQ(tls_host, address == named ? "" : "b.test");
+    return grpc::CreateChannel(address == named ? ports.address(2) : address,
+                               grpc::InsecureChannelCredentials());
+  };
+  PeerTrust trust("a", "");
+  trust.SetClusterKeys("key", "");
+  const auto link = std::make_shared<PeerLink>(
+      PeerLinkOptions{&trust, "b", make_channel, &loop, &log, &counters});
+  const auto source = std::make_shared<const std::string>(HostOfPeer(ports.address(1)));
+  link->NoteSource(source);
+  link->Direct(named, /*dormant=*/false);
+  std::thread thread([&] { loop.Run(); });
+  EXPECT_TRUE(Eventually([&] { return guesses >= 2; }));
+  EXPECT_EQ(counters.connected.load(), 0u);
+  b.SetClusterKey("key");
   EXPECT_TRUE(Eventually([&] { return counters.connected.load() == 1; })) << log.text();
   loop.Stop();
   thread.join();

@@ -1,15 +1,35 @@
 #include "prod/rpc/peer_link.h"
 
+#include <arpa/inet.h>
 #include <grpcpp/channel.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
+#include "prod/security/secrets.h"
 
 namespace graphdb::prod {
+namespace {
+
+constexpr size_t kErrorsPerOutageMax = 4;
+
+bool HasHostName(const std::string& address) {
+  const std::string host = HostOfPeer(address);
+  in_addr parsed{};
+  return !absl::StrContains(host, ':') && inet_pton(AF_INET, host.c_str(), &parsed) != 1;
+}
+
+// The rest of a resolver's error depends on which of its queries has failed first.
+std::string CauseOf(const std::string& error) {
+  constexpr char kUnresolved[] = "DNS resolution failed";
+  return absl::StartsWith(error, kUnresolved) ? kUnresolved : error;
+}
+
+}  // namespace
 
 // One stream from its start to its end, with at most one read and one write pending.
 class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
@@ -51,6 +71,9 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
     hello->set_from(link_->options_.trust->self_name());
     hello->set_to(link_->options_.peer_name);
     hello->set_urgent(link_->options_.urgent);
+    if (!link_->learned_address_.empty())
+      own_challenge_ = security::RandomBytes(PeerTrust::kChallengeBytes);
+    hello->set_challenge(own_challenge_);
     stream_->Write(frame, write_.Arm(shared_from_this()));
     stream_->Read(&in_, read_.Arm(shared_from_this()));
   }
@@ -62,14 +85,20 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
     link_->options_.urgent ? link_->Flush() : link_->FlushAtEndOfTurn();
   }
 
+  bool Trusts(const v1::PeerWelcome& welcome) const {
+    return own_challenge_.empty() ||
+           link_->options_.trust->WelcomeProvesKey(welcome.proof(), own_challenge_,
+                                                   link_->options_.peer_name);
+  }
+
   void Read(bool ok) {
-    if (ok && in_.has_welcome()) {
+    if (ok && in_.has_welcome() && Trusts(in_.welcome())) {
       challenge_ = in_.welcome().challenge();
       Prove();
       link_->Welcomed();
       return stream_->Read(&in_, read_.Arm(shared_from_this()));
     }
-    if (ok) Cancel();  // only a sender may send that frame
+    if (ok) Cancel();  // only a sender may send that frame, or the receiver is a stranger
     Close();
   }
 
@@ -86,6 +115,7 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   v1::PeerFrame in_;
   grpc::Status status_;
   std::string challenge_;
+  std::string own_challenge_;  // empty unless the address is a learned one
   bool proof_due_ = false;
   bool closed_ = false;
   QueueOperation<Attempt, &Attempt::Started> start_;
@@ -100,6 +130,7 @@ PeerLink::PeerLink(PeerLinkOptions options)
 void PeerLink::Direct(const std::string& address, bool dormant) {
   const bool moved = std::exchange(address_, address) != address;
   dormant_ = dormant;
+  if (moved) logged_errors_.clear();
   if (moved && attempt_ != nullptr) attempt_->Cancel();
   if (!dormant) Connect();
 }
@@ -112,9 +143,14 @@ void PeerLink::ProveAgain() {
 
 void PeerLink::Connect() {
   if (stopped_ || attempt_ != nullptr) return;
+  const std::shared_ptr<const std::string> source = source_.lock();
+  const bool learned = name_failed_ && source != nullptr && HasHostName(address_);
+  learned_address_ = learned ? *source + address_.substr(address_.rfind(':')) : "";
   // A channel that couldn't resolve the peer's name, or found nobody there, may wait for
   // two minutes before it asks for the address again.
-  stub_ = v1::PeerService::NewStub(options_.make_channel(address_));
+  stub_ = v1::PeerService::NewStub(
+      learned ? options_.make_channel(learned_address_, HostOfPeer(address_))
+              : options_.make_channel(address_, ""));
   const auto attempt = std::make_shared<Attempt>(shared_from_this());
   attempt_ = attempt.get();
   attempt->Begin();
@@ -167,9 +203,14 @@ void PeerLink::Welcomed() {
   if (options_.urgent) return;  // the main link reports for both
   options_.counters->connected.fetch_add(1);
   if (refused_) return;
-  last_error_.clear();
+  logged_errors_.clear();
+  logged_refusal_.clear();
+  const std::string detour =
+      learned_address_.empty()
+          ? ""
+          : absl::StrCat(" through ", learned_address_, ", from whose host it has connected");
   options_.log->Log(env::LogLevel::kInfo, "rpc",
-                    absl::StrCat("connected to ", options_.peer_name, " at ", address_));
+                    absl::StrCat("connected to ", options_.peer_name, " at ", address_, detour));
 }
 
 void PeerLink::ClearQueue() {
@@ -178,20 +219,30 @@ void PeerLink::ClearQueue() {
   queue_bytes_ = 0;
 }
 
+void PeerLink::LogFailure(const grpc::Status& status, bool was_connected) {
+  const std::string error = status.error_message();
+  const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
+  const bool is_new = refused ? std::exchange(logged_refusal_, error) != error
+                              : logged_errors_.size() < kErrorsPerOutageMax &&
+                                    logged_errors_.insert(CauseOf(error)).second;
+  if (!is_new) return;
+  options_.log->Log(refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc",
+                    absl::StrCat(was_connected ? "lost the connection to " : "cannot reach ",
+                                 options_.peer_name, " at ", address_, ": ", error));
+}
+
 void PeerLink::Ended(const grpc::Status& status) {
   const bool was_connected = std::exchange(connected_, false);
   if (was_connected && !options_.urgent) options_.counters->connected.fetch_sub(1);
   attempt_ = nullptr;
-  refused_ = was_connected && status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
+  name_failed_ = !was_connected && learned_address_.empty();
+  // A learned address is only a guess, so its failure says nothing about the peer.
+  const bool informative = was_connected || name_failed_;
+  if (informative)
+    refused_ = was_connected && status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
   ClearQueue();
   if (stopped_ || dormant_) return;
-  if (!options_.urgent && status.error_message() != last_error_) {
-    last_error_ = status.error_message();
-    const bool refused = status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
-    options_.log->Log(refused ? env::LogLevel::kError : env::LogLevel::kWarning, "rpc",
-                      absl::StrCat(was_connected ? "lost the connection to " : "cannot reach ",
-                                   options_.peer_name, " at ", address_, ": ", last_error_));
-  }
+  if (informative && !options_.urgent) LogFailure(status, was_connected);
   options_.loop->After(backoff_, "rpc.reconnect", [self = weak_from_this()] {
     if (const std::shared_ptr<PeerLink> link = self.lock()) link->Connect();
   });

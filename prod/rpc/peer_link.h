@@ -1,6 +1,10 @@
 // PeerLink: the sending half of the transport to one peer. Private to prod/rpc;
 // the only user is grpc_network.cc.
 //
+// A peer's host name may lead to its old IP address for some time after a restart. While the name
+// fails, every second attempt therefore goes to the IP address from which the peer is connected.
+// Nothing is sent there before the receiver has proved the cluster key.
+//
 // The loop's thread only, except for the counters.
 #pragma once
 
@@ -8,6 +12,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "core/env/event_log.h"
@@ -28,7 +33,10 @@ struct TransportCounters {
 struct PeerLinkOptions {
   const PeerTrust* trust = nullptr;
   std::string peer_name;
-  std::function<std::shared_ptr<grpc::Channel>(const std::string& address)> make_channel;
+  // The certificate must be valid for `tls_host`, or if that is empty, for the host of `address`.
+  std::function<std::shared_ptr<grpc::Channel>(const std::string& address,
+                                               const std::string& tls_host)>
+      make_channel;
   QueueLoop* loop = nullptr;
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
@@ -41,6 +49,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
 
   // Connects, anew if the address has changed. A dormant link connects only when it has to send.
   void Direct(const std::string& address, bool dormant);
+  // The peer has proved the key on a stream from this IP address, which has brackets if it is of
+  // IPv6. The pointer expires with that stream.
+  void NoteSource(std::weak_ptr<const std::string> host) { source_ = std::move(host); }
   // The cluster key has changed.
   void ProveAgain();
   // The messages of one turn of the loop leave in one frame. Those of an urgent link leave at once.
@@ -59,10 +70,14 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void FlushAtEndOfTurn();
   void Welcomed();
   void Ended(const grpc::Status& status);
+  void LogFailure(const grpc::Status& status, bool was_connected);
   void ClearQueue();
 
   const PeerLinkOptions options_;
   std::string address_;
+  std::weak_ptr<const std::string> source_;
+  std::string learned_address_;  // of the last attempt; empty if that went to `address_`
+  bool name_failed_ = false;     // The last attempt went to `address_`, and was not welcomed.
   bool dormant_ = false;
   std::unique_ptr<v1::PeerService::Stub> stub_;  // the last attempt's
   std::deque<std::string> queue_;
@@ -73,7 +88,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool connected_ = false;
   bool refused_ = false;  // the last stream was, after its welcome
   Duration backoff_;
-  std::string last_error_;  // said once, until it changes
+  // What has been logged since the last connection.
+  std::set<std::string> logged_errors_;
+  std::string logged_refusal_;
 };
 
 }  // namespace graphdb::prod

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
@@ -31,9 +32,16 @@ constexpr Duration kHelloWithin = Duration::Seconds(5);
 constexpr size_t kStrangerStreamsMax = 256;
 // A node that asks to be admitted reaches this after many attempts, and then connects again.
 constexpr uint64_t kStrangerBytesMax = 256u << 10;
-constexpr size_t kChallengeBytes = 32;
+constexpr size_t kRefusedSendersMax = 128;
+constexpr size_t kSenderBytesMax = 80;
 constexpr size_t kMessageOverheadBytes = 64;
 constexpr std::chrono::milliseconds kDeliverFor{5};
+
+// gRPC names the other end as "ipv4:10.0.0.1:5" or "ipv6:%5B::1%5D:5".
+std::string SourceHostOf(const std::string& peer) {
+  return absl::StrReplaceAll(peer.substr(0, peer.rfind(':')),
+                             {{"ipv4:", ""}, {"ipv6:", ""}, {"%5B", "["}, {"%5D", "]"}});
+}
 
 }  // namespace
 
@@ -84,6 +92,10 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     has_key_ = trust.ProvesKey(proof_, challenge_, name_);
     allowed_ = has_key_ || trust.AllowsStranger(proof_, challenge_, name_);
     CountAsStranger(!has_key_);
+    if (has_key_ && !closed_) {
+      source_ = std::make_shared<const std::string>(SourceHostOf(context_.peer()));
+      service_->options_.note_source(name_, source_);
+    }
     if (!has_key_ && !(allowed_ && trust.TrustsStrangers())) return;
     if (const auto meter = ReadMeter::Find(service_->listener_->port(), context_.peer())) {
       meter->Remove();
@@ -91,7 +103,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
 
   void Refuse(const std::string& why) {
-    service_->LogRefusal(why);
+    service_->LogRefusal(name_.empty() ? in_.hello().from() : name_, why);
     Finish({grpc::StatusCode::FAILED_PRECONDITION, why});
   }
 
@@ -138,6 +150,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
 
   void Finish(const grpc::Status& status) {
     closed_ = true;
+    source_.reset();
     Uncork();
     stream_.Finish(status, write_.Arm(shared_from_this()));
   }
@@ -155,11 +168,13 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     if (!known.ok()) return Refuse(std::string(known.message()));
     name_ = in_.hello().from();
     urgent_ = in_.hello().urgent();
-    challenge_ = security::RandomBytes(kChallengeBytes);
+    challenge_ = security::RandomBytes(PeerTrust::kChallengeBytes);
     v1::PeerFrame frame;
     v1::PeerWelcome* const welcome = frame.mutable_welcome();
     welcome->set_version(GrpcNetwork::kProtocolVersion);
     welcome->set_challenge(challenge_);
+    if (!in_.hello().challenge().empty())
+      *welcome->mutable_proof() = trust.ProveWelcome(in_.hello().challenge(), name_);
     welcome->set_awaits_replacement(trust.peers()[trust.Find(name_).value()].awaits_replacement);
     stream_.Write(frame, write_.Arm(shared_from_this()));
   }
@@ -205,6 +220,8 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   std::string name_;  // of the sender; empty before its hello
   std::string challenge_;
   v1::PeerProof proof_;
+  std::shared_ptr<const std::string>
+      source_;              // the sender's IP address, once it has proved the key
   uint64_t judged_at_ = 0;  // the revision of PeerTrust that the next three are of
   NodeId from_ = kNoNode;
   bool has_key_ = false;
@@ -221,8 +238,9 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   QueueOperation<Incoming, &Incoming::Written> write_;
 };
 
-void PeerServiceImpl::LogRefusal(const std::string& why) {
-  if (std::exchange(last_refusal_, why) == why) return;
+void PeerServiceImpl::LogRefusal(const std::string& sender, const std::string& why) {
+  if (last_refusals_.size() > kRefusedSendersMax) last_refusals_.clear();
+  if (std::exchange(last_refusals_[sender.substr(0, kSenderBytesMax)], why) == why) return;
   options_.log->Log(env::LogLevel::kError, "rpc", absl::StrCat("refused a peer: ", why));
 }
 

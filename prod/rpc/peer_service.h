@@ -3,6 +3,8 @@
 // The loop's thread only.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -27,6 +29,8 @@ struct PeerServiceOptions {
   TransportCounters* counters = nullptr;
   std::shared_ptr<env::Network::Receiver> receiver;   // used on the loop only
   std::shared_ptr<env::Network::Receiver> strangers;  // likewise; `receiver` stands in while empty
+  // As PeerLink::NoteSource.
+  std::function<void(const std::string& peer, std::weak_ptr<const std::string> host)> note_source;
 };
 
 class PeerServiceImpl {
@@ -40,8 +44,8 @@ class PeerServiceImpl {
 
  private:
   class Incoming;
-  // Says each reason once in a row.
-  void LogRefusal(const std::string& why);
+  // Says each reason once in a row for each sender.
+  void LogRefusal(const std::string& sender, const std::string& why);
   void TakeNewStreams();
   // Gives more credit to a connection that has proved no secret, or closes it.
   void Review(ReadMeter& meter);
@@ -55,7 +59,7 @@ class PeerServiceImpl {
   std::shared_ptr<grpc::ServerCredentials> credentials_;
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<GrpcListener> listener_;
-  std::string last_refusal_;
+  std::map<std::string, std::string> last_refusals_;  // by sender
   size_t strangers_ = 0;  // open streams that have not proved the cluster key
   std::set<CorkedSocket*> corked_;
   int quiet_ticks_ = 0;  // since a stream arrived or was busy

@@ -25,18 +25,27 @@ bool Matches(const std::string& given, const std::string& expected) {
   return !expected.empty() && security::SecretsEqual(given, expected);
 }
 
+bool Proves(const v1::PeerProof& proof, const std::string& expected) {
+  return Matches(proof.of_cluster_key(), expected) || Matches(proof.of_next_key(), expected);
+}
+
 // A name from the network, as it may appear in a log.
 std::string Shown(const std::string& name) {
   constexpr size_t kBytesMax = 80;
   return absl::CHexEscape(name.substr(0, kBytesMax));
 }
 
-std::string HostOf(absl::string_view address) {
-  return std::string(
-      absl::StripSuffix(absl::StripPrefix(address.substr(0, address.rfind(':')), "["), "]"));
+// Anybody can ask for a welcome, so its proof has keys of its own.
+std::string WelcomeKey(const std::string& key) {
+  return key.empty() ? "" : security::HmacSha256(key, "graphdb welcome");
 }
 
 }  // namespace
+
+std::string HostOfPeer(absl::string_view address) {
+  return std::string(
+      absl::StripSuffix(absl::StripPrefix(address.substr(0, address.rfind(':')), "["), "]"));
+}
 
 void PeerTrust::SetPeers(std::vector<Peer> peers) {
   peers_ = std::move(peers);
@@ -88,12 +97,12 @@ absl::Status PeerTrust::CheckCertificate(const Peer& peer, const std::string& pe
   const bool of_another =
       info.name != peer.name && (info.name == self_name_ || Find(info.name) != kNoNode);
   const bool fits = info.name == peer.name || security::NamesHost(pem, peer.name) ||
-                    security::NamesHost(pem, HostOf(peer.address));
+                    security::NamesHost(pem, HostOfPeer(peer.address));
   if (info.may_serve && fits && !of_another) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("the certificate '", Shown(info.name), "' does not belong to ", peer.name,
                    "; raft.tls needs a server certificate for that name, or for the host ",
-                   HostOf(peer.address)));
+                   HostOfPeer(peer.address)));
 }
 
 v1::PeerProof PeerTrust::Prove(const std::string& challenge, const std::string& to) const {
@@ -106,11 +115,21 @@ v1::PeerProof PeerTrust::Prove(const std::string& challenge, const std::string& 
 
 bool PeerTrust::ProvesKey(const v1::PeerProof& proof, const std::string& challenge,
                           const std::string& from) const {
-  const auto proves = [&](const std::string& key) {
-    const std::string expected = Mac(key, challenge, from, self_name_);
-    return Matches(proof.of_cluster_key(), expected) || Matches(proof.of_next_key(), expected);
-  };
-  return proves(cluster_key_) || proves(next_key_);
+  return Proves(proof, Mac(cluster_key_, challenge, from, self_name_)) ||
+         Proves(proof, Mac(next_key_, challenge, from, self_name_));
+}
+
+v1::PeerProof PeerTrust::ProveWelcome(const std::string& challenge, const std::string& to) const {
+  v1::PeerProof proof;
+  proof.set_of_cluster_key(Mac(WelcomeKey(cluster_key_), challenge, self_name_, to));
+  proof.set_of_next_key(Mac(WelcomeKey(next_key_), challenge, self_name_, to));
+  return proof;
+}
+
+bool PeerTrust::WelcomeProvesKey(const v1::PeerProof& proof, const std::string& challenge,
+                                 const std::string& from) const {
+  return Proves(proof, Mac(WelcomeKey(cluster_key_), challenge, from, self_name_)) ||
+         Proves(proof, Mac(WelcomeKey(next_key_), challenge, from, self_name_));
 }
 
 bool PeerTrust::AllowsStranger(const v1::PeerProof& proof, const std::string& challenge,

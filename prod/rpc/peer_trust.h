@@ -1,7 +1,8 @@
 // PeerTrust: which nodes may speak on the Raft port, and how a stream proves who opened it.
 //
 // The receiver of a stream sends a random challenge. The sender answers with an HMAC of it and of
-// both names, so a proof is of no use on any other stream.
+// both names, so a proof is of no use on any other stream. A sender that dials an address
+// which it has learned sends a challenge as well, which the receiver answers in its welcome.
 //
 // Private to prod/rpc. The loop's thread only.
 #pragma once
@@ -17,9 +18,14 @@
 
 namespace graphdb::prod {
 
+// The host of "HOST:PORT", without the brackets of an IPv6 address.
+std::string HostOfPeer(absl::string_view address);
+
 class PeerTrust {
  public:
   using Peer = env::Network::Peer;
+
+  static constexpr size_t kChallengeBytes = 32;
 
   PeerTrust(std::string self_name, std::string join_secret)
       : self_name_(std::move(self_name)), join_secret_(std::move(join_secret)) {}
@@ -46,6 +52,10 @@ class PeerTrust {
   // Whether a sender without the key may speak at all.
   bool AllowsStranger(const v1::PeerProof& proof, const std::string& challenge,
                       const std::string& from) const;
+  // The receiver's proof of the key. It is of no use as a sender's proof.
+  v1::PeerProof ProveWelcome(const std::string& challenge, const std::string& to) const;
+  bool WelcomeProvesKey(const v1::PeerProof& proof, const std::string& challenge,
+                        const std::string& from) const;
 
  private:
   absl::Status CheckCertificate(const Peer& peer, const std::string& pem) const;

@@ -26,6 +26,16 @@ TEST(PeerTrustTest, AProofCannotBeUsedElsewhere) {
   EXPECT_FALSE(With("b", "").ProvesKey({}, "challenge", "a"));
 }
 
+TEST(PeerTrustTest, TheProofOfAWelcomeDoesNotIdentifyASender) {
+  const v1::PeerProof proof = With("a", "key").ProveWelcome("challenge", "b");
+  EXPECT_TRUE(With("b", "key").WelcomeProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "key").ProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "other").WelcomeProvesKey(proof, "challenge", "a"));
+  EXPECT_FALSE(With("b", "key").WelcomeProvesKey(proof, "another", "a"));
+  EXPECT_FALSE(With("b", "key").WelcomeProvesKey(proof, "challenge", "c"));
+  EXPECT_FALSE(With("b", "").WelcomeProvesKey({}, "challenge", "a"));
+}
+
 TEST(PeerTrustTest, ANodeThatHasBothKeysTalksToThoseThatHaveEither) {
   PeerTrust both("a", "");
   both.SetClusterKeys("old", "new");
