@@ -93,7 +93,9 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
         const int code = response.error().code();
         options.observer(query ? "BoltRun" : "BoltCommit", code, micros);
         const bool wrote = response.rows().counters().ByteSizeLong() > 0;
-        if (query && options.operation_observer) options.operation_observer(wrote, code, micros);
+        const bool commits_writes = !query && response.statement_kind() != v1::STATEMENT_READ;
+        if ((query || commits_writes) && options.operation_observer)
+          options.operation_observer(wrote || commits_writes, code, micros);
       }
       reply(std::move(response));
     };

@@ -74,12 +74,12 @@ struct RequestMetrics::Impl {
   prometheus::Family<prometheus::Histogram>& operation_seconds =
       prometheus::BuildHistogram()
           .Name("graphdb_operation_seconds")
-          .Help("Duration of statements and batches, by kind (read or write)")
+          .Help("Duration of statements, batches and commits, by kind (read or write)")
           .Register(operations);
   prometheus::Family<prometheus::Counter>& operation_errors =
       prometheus::BuildCounter()
           .Name("graphdb_operation_errors_total")
-          .Help("Statements and batches that failed, by kind (read or write)")
+          .Help("Statements, batches and commits that failed, by kind (read or write)")
           .Register(operations);
   const OperationSeries reads = Series("read");
   const OperationSeries writes = Series("write");

@@ -19,7 +19,7 @@ class RequestMetrics {
 
   // `code` is a google.rpc.Code.
   void Count(const char* method, int code, int64_t microseconds);
-  // Counts a statement or batch, in addition to Count.
+  // Counts a statement, a batch or the commit of writes, in addition to Count.
   void CountOperation(bool write, int code, int64_t microseconds);
   v1::OperationCounts Operations(bool write) const;
   // Exposition text.

@@ -28,10 +28,11 @@ constexpr size_t kCommandBytesMax = 512;
 // How long the write proxy may hold the login of a request that has no time limit.
 constexpr uint32_t kLoginTimeoutMs = 10'000;
 
-enum class Access { kOther, kRead, kWrite };
+enum class Access { kOther, kRead, kWrite, kCommit };
 
 Access AccessOf(const v1::ClientRequest& request) {
   if (request.has_query()) return request.query().read_only() ? Access::kRead : Access::kWrite;
+  if (request.has_commit()) return Access::kCommit;
   if (!request.has_batch()) return Access::kOther;
   for (const v1::ElementOp& op : request.batch().ops()) {
     if (!op.has_get_node() && !op.has_get_edge() && !op.has_expand()) return Access::kWrite;
@@ -239,7 +240,10 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
   void OnResponse(v1::ClientResponse response) {
     // Only a request with valid credentials succeeds.
     if (response.error().code() == 0) NoteLogin();
-    if (response.last() && response.has_rows() && response.rows().counters().ByteSizeLong() == 0) {
+    if (access_ == Access::kCommit) {
+      if (response.statement_kind() == v1::STATEMENT_READ) access_ = Access::kOther;
+    } else if (response.last() && response.has_rows() &&
+               response.rows().counters().ByteSizeLong() == 0) {
       access_ = Access::kRead;
     }
     Push(std::move(response));
@@ -291,7 +295,7 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
     const int64_t took_us = (SteadyClock::now() - begun_) / std::chrono::microseconds(1);
     if (options.observer) options.observer(method_.name, code, took_us);
     if (options.operation_observer && access_ != Access::kOther) {
-      options.operation_observer(access_ == Access::kWrite, code, took_us);
+      options.operation_observer(access_ != Access::kRead, code, took_us);
     }
   }
 

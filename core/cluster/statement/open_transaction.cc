@@ -163,10 +163,13 @@ Task<v1::ClientResponse> OpenTransactions::Commit(Statement& statement, v1::Tran
   const absl::StatusOr<OpenRef> next = Advance(ref);
   if (!next.ok()) co_return ResponseOf(next.status());
   const OpenRef& open = *next;
-  statement.control()->may_commit = open->work.transaction().has_writes();
+  const bool writes = open->work.transaction().has_writes();
+  statement.control()->may_commit = writes;
   End(open, absl::OkStatus());
   Completion<v1::ClientResponse> outcome = open->outcome;
-  co_return co_await outcome;
+  v1::ClientResponse response = co_await outcome;
+  if (!writes) response.set_statement_kind(v1::STATEMENT_READ);
+  co_return response;
 }
 
 Task<v1::ClientResponse> OpenTransactions::Settle(txn::RunRequest how) {
