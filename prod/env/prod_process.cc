@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "prod/env/stderr_queue.h"
 #include "prod/exit/exit_code.h"
 
 namespace graphdb::prod {
@@ -12,6 +13,7 @@ void ProdProcess::Halt(const absl::Status& reason) {
   log_->Log(env::LogLevel::kError, "process",
             absl::StrCat("halted: ", WithFolders(reason).ToString()));
   if (last_step_) last_step_(reason);
+  FlushStderr();
   _exit(ExitCodeOf(reason));
 }
 

@@ -1,41 +1,28 @@
 #include "prod/env/stderr_event_log.h"
 
-#include <chrono>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "core/base/escape.h"
 #include "prod/env/log_ring.h"
-#include "spdlog/sinks/stdout_sinks.h"
-#include "spdlog/spdlog.h"
+#include "prod/env/stderr_queue.h"
 
 namespace graphdb::prod {
 namespace {
 
-spdlog::level::level_enum Level(env::LogLevel level) {
+const char* NameOfLevel(env::LogLevel level) {
   switch (level) {
     case env::LogLevel::kDebug:
-      return spdlog::level::debug;
+      return "debug";
     case env::LogLevel::kInfo:
-      return spdlog::level::info;
+      return "info";
     case env::LogLevel::kWarning:
-      return spdlog::level::warn;
+      return "warning";
     case env::LogLevel::kError:
-      return spdlog::level::err;
+      break;
   }
-  return spdlog::level::err;
-}
-
-// One sink for the process, as there is one stderr.
-spdlog::logger& Sink() {
-  static spdlog::logger* const logger = [] {
-    auto* made = new spdlog::logger("graphdb", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    made->set_pattern("%Y-%m-%dT%H:%M:%S.%eZ %l %v", spdlog::pattern_time_type::utc);
-    made->set_level(spdlog::level::debug);
-    made->flush_on(spdlog::level::debug);
-    return made;
-  }();
-  return *logger;
+  return "error";
 }
 
 }  // namespace
@@ -44,15 +31,19 @@ std::string LogLine(absl::string_view node, absl::string_view component, absl::s
   return absl::StrCat(node, " ", component, ": ", EscapeControl(text));
 }
 
+std::string StampedLogLine(absl::Time time, env::LogLevel level, absl::string_view line) {
+  return absl::StrCat(absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ ", time, absl::UTCTimeZone()),
+                      NameOfLevel(level), " ", line, "\n");
+}
+
 StderrEventLog::StderrEventLog(std::string node, env::LogLevel least)
     : node_(std::move(node)), least_(least) {}
 
 void StderrEventLog::Log(env::LogLevel level, absl::string_view component, absl::string_view text) {
   if (level < least_) return;
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  LogRing::OfProcess().Add(now / std::chrono::microseconds(1), level, component, text);
-  // The line is an argument, never the format: it may hold braces.
-  Sink().log(Level(level), "{}", LogLine(node_, component, text));
+  const absl::Time now = absl::Now();
+  LogRing::OfProcess().Add(absl::ToUnixMicros(now), level, component, text);
+  WriteToStderr(StampedLogLine(now, level, LogLine(node_, component, text)));
 }
 
 }  // namespace graphdb::prod

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "prod/env/stderr_queue.h"
 #include "spdlog/logger.h"
 #include "spdlog/sinks/rotating_file_sink.h"
 
@@ -19,6 +20,7 @@ constexpr size_t kFieldBytesMax = 512;
 std::string WithoutHash(v1::UserRequest request) {
   if (request.has_add()) request.mutable_add()->clear_password_hash();
   if (request.has_set_password()) request.mutable_set_password()->clear_password_hash();
+  request.clear_keep_last();  // The client has not asked for it.
   return absl::StrCat("user { ", request.ShortDebugString(), " }");
 }
 
@@ -83,6 +85,7 @@ void AuditLog::Write(const Record& record) {
   if (omitted_ > 0) object["refusals_omitted"] = std::exchange(omitted_, 0);
   const std::string line =
       object.dump(-1, ' ', /*ensure_ascii=*/true, nlohmann::json::error_handler_t::replace);
+  if (path_ == "/dev/stderr") return WriteToStderr(line + "\n");
   failed_ = false;
   try {
     if (file_ == nullptr) {

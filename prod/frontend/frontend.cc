@@ -44,11 +44,16 @@ void Frontend::LogIn(v1::ClientRequest request, const Origin& origin, Reply repl
   Identify({std::move(request), std::move(reply), std::move(backlog), /*login_only=*/true}, origin);
 }
 
+bool Frontend::AwaitsFirstUser() const {
+  return options_.first_user != nullptr && options_.first_user->awaited();
+}
+
 void Frontend::Identify(Call call, const Origin& origin) {
   const std::unique_ptr<v1::Credentials> credentials(call.request.release_credentials());
   const bool recovery = credentials != nullptr && authenticator_.IsRecovery(credentials->user());
   // Applications can be given their passwords before the first user is added.
-  if (!recovery && !options_.has_users()) return Pass(std::move(call), origin, {});
+  if (!recovery && !options_.has_users() && !AwaitsFirstUser())
+    return Pass(std::move(call), origin, {});
   if (credentials == nullptr)
     return Pass(std::move(call), origin, {.user = origin.CertificateName()});
   // The write proxy sends these for a client that has none.
@@ -69,6 +74,10 @@ void Frontend::Continue(Call call, const Origin& origin, const std::string& user
                         const Authenticator::Verdict& verdict) {
   if (verdict.ok()) return Pass(std::move(call), origin, *verdict);
   const bool wrong = absl::IsUnauthenticated(verdict.status());
+  if (wrong && options_.first_user != nullptr && !options_.has_users() &&
+      !authenticator_.IsRecovery(user)) {
+    return RefuseUntilFirstUser(std::move(call), {&origin, &user});
+  }
   // A refusal settles nothing about the earlier attempts of a retried write.
   const v1::ErrorReason reason = call.request.retry() ? v1::OUTCOME_UNKNOWN : v1::NOT_LOGGED_IN;
   v1::ClientResponse response;
@@ -79,7 +88,19 @@ void Frontend::Continue(Call call, const Origin& origin, const std::string& user
   call.reply(std::move(response));
 }
 
+void Frontend::RefuseUntilFirstUser(Call call, const Caller& caller) {
+  v1::ClientResponse response = options_.first_user->Refusal(call.request, caller.user->empty());
+  if (IsRefusal(response.error())) NoteRefusal(caller, response.error());
+  call.reply(std::move(response));
+}
+
 void Frontend::Pass(Call call, const Origin& origin, const cluster::Principal& principal) {
+  if (AwaitsFirstUser() && !principal.trusted && principal.user != FirstUser::kName) {
+    return RefuseUntilFirstUser(std::move(call), {&origin, &principal.user});
+  }
+  if (options_.first_user != nullptr && call.request.admin().user().has_remove()) {
+    call.request.mutable_admin()->mutable_user()->set_keep_last(true);
+  }
   if (call.login_only && (principal.trusted || options_.logins.hash_of(principal.user))) {
     v1::ClientResponse response;
     response.set_last(true);

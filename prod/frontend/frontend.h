@@ -1,6 +1,8 @@
 // Frontend: establishes who has sent a request, passes it to the node, and keeps the audit log.
 //
-// Invariant: the node never sees a password.
+// Invariants:
+//   1. The node never sees a password.
+//   2. With a FirstUser, the node gets no anonymous request that it would serve.
 //
 // The loop's thread only, except failed_logins.
 #pragma once
@@ -13,6 +15,7 @@
 #include "core/cluster/node/node.h"
 #include "prod/frontend/audit_log.h"
 #include "prod/frontend/authenticator.h"
+#include "prod/frontend/first_user.h"
 #include "prod/rpc/client_service.h"
 
 namespace graphdb::prod {
@@ -28,6 +31,7 @@ class Frontend {
     AuditLog* audit = nullptr;
     std::function<bool()> has_users;
     std::function<void(v1::ClientRequest, Reply, Backlog, const cluster::Principal&)> node;
+    const FirstUser* first_user = nullptr;  // may be null
   };
 
   explicit Frontend(Options options);
@@ -50,10 +54,12 @@ class Frontend {
     const std::string* user = nullptr;
   };
 
+  bool AwaitsFirstUser() const;
   void Identify(Call call, const Origin& origin);
   void Continue(Call call, const Origin& origin, const std::string& user,
                 const Authenticator::Verdict& verdict);
   void Pass(Call call, const Origin& origin, const cluster::Principal& principal);
+  void RefuseUntilFirstUser(Call call, const Caller& caller);
   void PassAudited(Call call, const AuditLog::Record& record, const cluster::Principal& principal);
   void NoteRefusal(const Caller& caller, const v1::ErrorInfo& error);
 

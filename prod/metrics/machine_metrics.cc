@@ -35,6 +35,8 @@ std::string MachineMetrics::Text(const MachineSample& sample) const {
   gauge("graphdb_disk_min_free_bytes", "The value of storage.min_free", sample.disk_min_free_bytes);
   counter("graphdb_failed_logins_total", "Requests with missing or wrong credentials",
           sample.failed_logins);
+  counter("graphdb_log_lines_dropped_total", "Log lines that standard error did not accept",
+          sample.log_lines_dropped);
   gauge("graphdb_rocksdb_table_bytes", "Size of the table files", sample.table_bytes);
   gauge("graphdb_rocksdb_level0_files", "Table files in level 0", sample.level0_files);
   gauge("graphdb_rocksdb_memtable_bytes", "Memory of the write buffers", sample.memtable_bytes);

@@ -17,6 +17,7 @@ struct MachineSample {
   uint64_t disk_free_bytes = 0;
   uint64_t disk_min_free_bytes = 0;
   uint64_t failed_logins = 0;
+  uint64_t log_lines_dropped = 0;
   uint64_t table_bytes = 0;
   uint64_t level0_files = 0;
   uint64_t memtable_bytes = 0;

@@ -17,6 +17,7 @@
 #include "prod/bolt/server.h"
 #include "prod/env/os_random.h"
 #include "prod/env/stderr_event_log.h"
+#include "prod/env/stderr_queue.h"
 #include "prod/env/system_clock.h"
 #include "prod/exit/exit_code.h"
 #include "prod/metrics/http_server.h"
@@ -272,6 +273,7 @@ void ProxyServer::WaitForSignals() {
   });
   if (!WaitForStopSignal()) return;
   log_.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
+  FlushStderr();
   _exit(kRefused);
 }
 
@@ -290,11 +292,14 @@ absl::Status RunProxy(const config::ProxyConfig& config) {
     GRAPHDB_RETURN_IF_ERROR(
         CheckListenAddress(config.At("metrics.listen_addr"), *config.metrics_addr));
   }
+  StartStderrQueue(kLogName);
   // Both live as long as the process, because gRPC's threads and the signal thread use them.
   static auto* const libraries = new StderrEventLog(kLogName, env::LogLevel::kWarning);
   SendLibraryLogs(libraries);
   static auto* const server = new ProxyServer(config, tls);
-  return server->Run();
+  absl::Status ended = server->Run();
+  FlushStderr();
+  return ended;
 }
 
 }  // namespace graphdb::prod

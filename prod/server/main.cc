@@ -21,10 +21,12 @@
 #include "prod/config/config.h"
 #include "prod/config/nearest.h"
 #include "prod/env/stderr_event_log.h"
+#include "prod/env/stderr_queue.h"
 #include "prod/exit/exit_code.h"
 #include "prod/install/account.h"
 #include "prod/install/install.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/server/admin_password.h"
 #include "prod/server/bus_error.h"
 #include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
@@ -46,6 +48,8 @@ Examples:
 
 Without --config, the file is /etc/graphdb/config.yaml or, if only that one
 exists, /etc/graphdb/milestone2.yaml. docs/config.md describes every key.
+With GRAPHDB_ADMIN_PASSWORD or GRAPHDB_ADMIN_PASSWORD_FILE, the node accepts no
+anonymous request, and adds the user admin to a database that has no users.
 Use graphdb-cli to query and manage a running node.)";
 
 constexpr char kRestoreExamples[] = R"(
@@ -113,13 +117,15 @@ int CheckConfig(const Flags& flags) {
   for (const std::string& warning : config->warnings) {
     std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
   }
+  const absl::StatusOr<AdminPassword> admin = ReadAdminPassword(*config);
+  if (!admin.ok()) return Report(admin.status());
   const absl::StatusOr<TlsMaterial> tls = CheckMachine(*config);
   if (const absl::Status& checked = tls.status(); !checked.ok()) {
     const int code = Report(checked);
     // An address that is not up does not fit this machine now, which is what was asked.
     return absl::IsUnavailable(checked) ? kUsage : code;
   }
-  for (const std::string& warning : StartWarnings(*config, *tls)) {
+  for (const std::string& warning : StartWarnings(*config, *tls, *admin)) {
     std::fprintf(stderr, "graphdb: warning: %s\n", warning.c_str());
   }
   std::fputs(config::Describe(*config).c_str(), stdout);
@@ -190,6 +196,9 @@ int RunServer(const Flags& flags) {
   const absl::StatusOr<config::Config> config = LoadConfig(flags);
   if (!config.ok()) return Report(config.status());
   LogBusErrors(config->node_id);
+  StartStderrQueue(config->node_id);
+  const absl::StatusOr<AdminPassword> admin = ReadAdminPassword(*config);
+  if (!admin.ok()) return Report(admin.status());
   // For as long as the process: the libraries' threads outlive the server.
   static StderrEventLog libraries(config->node_id, env::LogLevel::kWarning);
   SendLibraryLogs(&libraries);
@@ -197,7 +206,7 @@ int RunServer(const Flags& flags) {
     return Report(moved);
   if (!PauseAfterRepeatedDamage(*config, libraries)) return kOk;
   if (const auto code = WaitForMachine(*config, flags.start_timeout_s, libraries)) return *code;
-  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(*config);
+  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(*config, *admin);
   if (!server.ok()) return ReportStart(*config, server.status(), libraries);
   (*server)->Run();
   return kOk;
@@ -321,6 +330,7 @@ int main(int argc, char** argv) {
   prctl(PR_SET_NAME, "graphdb");
   const int code = graphdb::prod::Main(argc, argv);
   std::fflush(nullptr);
+  graphdb::prod::FlushStderr();
   // Without static destructors: gRPC's threads and the signal thread still run.
   _exit(code);
 }

@@ -28,7 +28,6 @@ double Seconds(Duration duration) { return static_cast<double>(duration.nanoseco
 
 void AddNode(const cluster::Node& node, Sample* sample) {
   sample->ready = node.ready();
-  sample->problem = node.WhyNotReady();
   sample->backup = node.backup();
   sample->scrub = node.scrub();
   sample->holds_upgrade = node.holds_upgrade();
@@ -93,6 +92,7 @@ void Monitor::Collect(absl::AnyInvocable<void(Sample)> done) {
   sample.loop_longest_event_us = in_.loop->longest_event_us();
   sample.loop_busy_seconds = Seconds(in_.loop->busy());
   sample.loop_cpu_seconds = ThreadCpuSeconds();
+  sample.problem = in_.why_not_ready();
   AddNode(*in_.node, &sample);
   in_.add_ports(&sample);
   v1::ClientRequest request;
@@ -164,7 +164,7 @@ void Monitor::CollectView(const std::function<void(StatusView)>& done) {
   Collect([this, view, arrived](const Sample& sample) {
     view->problem = sample.problem;
     view->backup = sample.backup;
-    view->shows_backup_target = !in_.node->has_users();
+    view->shows_backup_target = in_.is_open();
     arrived();
   });
   v1::AdminRequest request;
@@ -181,7 +181,7 @@ void Monitor::CollectView(const std::function<void(StatusView)>& done) {
   AskMigration([this, view, arrived](const v1::AdminResponse& response) {
     view->migration = response.migrate().status();
     // The text may quote data, and the page needs no login.
-    if (in_.node->has_users() && !view->migration.problem().empty()) {
+    if (!in_.is_open() && !view->migration.problem().empty()) {
       view->migration.set_problem("There is a problem; run graphdb-cli migrate status.");
     }
     arrived();

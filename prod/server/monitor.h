@@ -38,7 +38,9 @@ class Monitor {
     cluster::Node* node = nullptr;
     RequestMetrics* requests = nullptr;
     MachineMetrics* machine = nullptr;
-    std::function<void(Sample*)> add_ports;          // on the loop: what the node cannot know
+    std::function<std::string()> why_not_ready;  // on the loop
+    std::function<bool()> is_open;           // on the loop: whether anonymous requests are served
+    std::function<void(Sample*)> add_ports;  // on the loop: what the node cannot know
     std::function<MachineSample()> look_at_machine;  // any thread
   };
 

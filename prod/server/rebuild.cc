@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/api/repair.h"
+#include "prod/env/stderr_queue.h"
 #include "prod/operator/connectivity.h"
 #include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
@@ -46,6 +47,7 @@ void Restart() {
   std::vector<char*> variables = {mark.data()};
   for (char** variable = environ; *variable != nullptr; ++variable) variables.push_back(*variable);
   variables.push_back(nullptr);
+  FlushStderr();
   if (!words.empty()) execve("/proc/self/exe", arguments.data(), variables.data());
 }
 

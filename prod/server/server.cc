@@ -10,6 +10,7 @@
 
 #include "absl/functional/bind_front.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/program_version.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/node/node.h"
 #include "core/env/env.h"
@@ -20,8 +21,10 @@
 #include "prod/env/posix_disk.h"
 #include "prod/env/prod_process.h"
 #include "prod/env/stderr_event_log.h"
+#include "prod/env/stderr_queue.h"
 #include "prod/env/system_clock.h"
 #include "prod/env/thread_pool.h"
+#include "prod/frontend/first_user.h"
 #include "prod/frontend/frontend.h"
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
@@ -57,8 +60,9 @@ constexpr Duration kLastAnswers = Duration::Milliseconds(500);
 
 // Members are destroyed from the last to the first: services, node, ports, loop.
 struct Server::Impl {
-  explicit Impl(const config::Config& given)
+  Impl(const config::Config& given, AdminPassword password)
       : config(given),
+        admin(std::move(password)),
         log(given.node_id, env::LogLevel::kInfo),
         process(&log),
         loop(&clock, given.resources.network_threads) {}
@@ -73,6 +77,9 @@ struct Server::Impl {
   // Null stays null.
   std::optional<ServerTls> Reloading(std::optional<ServerTls> TlsMaterial::* port);
   void AddPorts(Sample* sample) const;
+  bool IsOpen() const { return !admin.requires_login && node->serves_everybody(); }
+  bool LacksFirstUser() const { return admin.requires_login && !node->has_users(); }
+  std::string WhyNotReady() const;
   MachineSample LookAtMachine();
   void WatchReadiness();
   void WatchExpiry();
@@ -80,6 +87,7 @@ struct Server::Impl {
   void Drain();
 
   const config::Config config;
+  const AdminPassword admin;
   const cypher::ProcedureRegistry* procedures = nullptr;
   ImportFolder import_folder{config.import_dir, config.import_urls, config.storage.data_dir};
   SystemClock clock;
@@ -107,6 +115,7 @@ struct Server::Impl {
   AuditLog audit{config.security.audit_log.empty() ? config.storage.data_dir + "/audit.log"
                                                    : config.security.audit_log,
                  config.node_id, &clock, &log};
+  std::optional<FirstUser> first_user;
   std::optional<ThreadPool> login_worker;
   std::optional<Frontend> frontend;
   std::unique_ptr<ClientService> service;
@@ -218,20 +227,26 @@ void Server::Impl::Handle(v1::ClientRequest request, ClientService::Reply reply,
 
 absl::Status Server::Impl::OpenServices() {
   login_worker.emplace(&loop, 1);
-  frontend.emplace(Frontend::Options{
-      .logins = {.clock = &clock,
-                 .workers = &*login_worker,
-                 .hash_of = [this](const std::string& user) { return node->PasswordHash(user); },
-                 .recovery_password = tls->Get().recovery_password},
-      .audit = &audit,
-      .has_users = [this] { return node->has_users(); },
-      .node = absl::bind_front(&Impl::Handle, this)});
+  if (admin.requires_login)
+    first_user.emplace(FirstUser::Options{admin.hash, node.get(), &clock, &audit, &log});
+  const auto hash_of = [this](const std::string& user) {
+    return first_user.has_value() ? first_user->PasswordHash(user) : node->PasswordHash(user);
+  };
+  frontend.emplace(
+      Frontend::Options{.logins = {.clock = &clock,
+                                   .workers = &*login_worker,
+                                   .hash_of = hash_of,
+                                   .recovery_password = tls->Get().recovery_password},
+                        .audit = &audit,
+                        .has_users = [this] { return node->has_users(); },
+                        .node = absl::bind_front(&Impl::Handle, this),
+                        .first_user = first_user.has_value() ? &*first_user : nullptr});
   ClientService::Options options;
   options.listen_address = config.grpc.listen_addr.ToString();
   options.tls = Reloading(&TlsMaterial::grpc);
   options.loop = &loop;
   options.origin_handler = absl::bind_front(&Frontend::Handle, &*frontend);
-  options.requires_login = [this] { return !node->serves_everybody(); };
+  options.requires_login = [this] { return !IsOpen(); };
   options.login_handler = absl::bind_front(&Frontend::LogIn, &*frontend);
   options.observer = [this](const char* method, int code, int64_t microseconds) {
     request_metrics.Count(method, code, microseconds);
@@ -274,6 +289,7 @@ MachineSample Server::Impl::LookAtMachine() {
   return {.disk_free_bytes = space->Free(),
           .disk_min_free_bytes = space->min_free(),
           .failed_logins = frontend->failed_logins(),
+          .log_lines_dropped = StderrLinesDropped(),
           .table_bytes = engine.table_bytes,
           .level0_files = engine.level0_files,
           .memtable_bytes = engine.memtable_bytes,
@@ -312,14 +328,22 @@ absl::Status Server::Impl::StartNode() {
                                    .node = node.get(),
                                    .requests = &request_metrics,
                                    .machine = &machine_metrics,
+                                   .why_not_ready = [this] { return WhyNotReady(); },
+                                   .is_open = [this] { return IsOpen(); },
                                    .add_ports = [this](Sample* sample) { AddPorts(sample); },
                                    .look_at_machine = [this] { return LookAtMachine(); }});
   return absl::OkStatus();
 }
 
+std::string Server::Impl::WhyNotReady() const {
+  if (std::string reason = node->WhyNotReady(); !reason.empty()) return reason;
+  return LacksFirstUser() ? "the first user has not been added yet" : "";
+}
+
 void Server::Impl::WatchReadiness() {
-  const bool now = node->ready() && !draining;
-  service->SetServing(now && node->WhyNotReady().empty());
+  if (first_user.has_value()) first_user->Tick();
+  const bool now = node->ready() && !draining && !LacksFirstUser();
+  service->SetServing(now && WhyNotReady().empty());
   const bool awaits_shards = now && !node->shards_serve();
   if (awaits_shards && !std::exchange(awaited_shards, true)) {
     log.Log(env::LogLevel::kInfo, "server", "waiting for the replicas of the shards to arrive");
@@ -352,6 +376,7 @@ void Server::Impl::WaitForSignals() {
   // Whoever asks a second time doesn't want to wait.
   if (!WaitForStopSignal()) return;
   log.Log(env::LogLevel::kWarning, "server", "received a second signal; exiting without draining");
+  FlushStderr();
   _exit(1);
 }
 
@@ -379,18 +404,22 @@ Server::~Server() {
 }
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& config,
+                                                      const AdminPassword& admin,
                                                       const cypher::ProcedureRegistry* procedures) {
-  auto server = std::unique_ptr<Server>(new Server(std::make_unique<Impl>(config)));
+  auto server = std::unique_ptr<Server>(new Server(std::make_unique<Impl>(config, admin)));
   Impl& impl = *server->impl_;
   impl.procedures = procedures;
   GRAPHDB_ASSIGN_OR_RETURN(const TlsMaterial tls, CheckMachine(config));
   GRAPHDB_RETURN_IF_ERROR(CheckPorts(config));
-  impl.log.Log(env::LogLevel::kInfo, "server",
-               absl::StrCat("graphdb ", VersionOf(config), " starting with ", config.file));
+  const std::string release =
+      config.milestone2() ? absl::StrCat(" (release ", kProgramVersion, " as a single node)") : "";
+  impl.log.Log(
+      env::LogLevel::kInfo, "server",
+      absl::StrCat("graphdb ", VersionOf(config), release, " starting with ", config.file));
   for (const std::string& warning : config.warnings) {
     impl.log.Log(env::LogLevel::kWarning, "config", warning);
   }
-  for (const std::string& warning : StartWarnings(config, tls)) {
+  for (const std::string& warning : StartWarnings(config, tls, admin)) {
     impl.log.Log(env::LogLevel::kWarning, "security", warning);
   }
   impl.tls.emplace(tls, [&impl] { return LoadTls(impl.config); }, &impl.log);

@@ -1,7 +1,7 @@
 // Server: one running node: ports, Node, services, in the order in which they
 // depend on each other.
 //
-//   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(config);
+//   absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(config, admin);
 //   (*server)->Run();  // until SIGTERM or SIGINT, then drained
 //
 // Errors of Start: kInvalidArgument, kFailedPrecondition, kNotFound are the
@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "core/env/time.h"
 #include "prod/config/config.h"
+#include "prod/server/admin_password.h"
 
 namespace graphdb::cypher {
 class ProcedureRegistry;
@@ -31,7 +32,8 @@ class Server {
 
   // `procedures` is for tests, and outlives the server.
   static absl::StatusOr<std::unique_ptr<Server>> Start(
-      const config::Config& config, const cypher::ProcedureRegistry* procedures = nullptr);
+      const config::Config& config, const AdminPassword& admin,
+      const cypher::ProcedureRegistry* procedures = nullptr);
   ~Server();
   void Run();
 

@@ -52,7 +52,7 @@ std::vector<std::string> ExpiryWarnings(const TlsMaterial& tls) {
 }
 
 void NoteUsers(const config::Config& config, bool exist) {
-  std::error_code ignored;  // A missing note costs only a needless warning.
+  std::error_code ignored;  // A missing note costs only a warning, or asks for the password.
   if (exist) {
     const std::ofstream note(UsersFile(config));
   } else {
@@ -60,12 +60,17 @@ void NoteUsers(const config::Config& config, bool exist) {
   }
 }
 
-std::vector<std::string> StartWarnings(const config::Config& config, const TlsMaterial& tls) {
-  std::vector<std::string> out = config::SecurityWarnings(config);
+bool HasNotedUsers(const config::Config& config) {
   std::error_code ignored;
+  return std::filesystem::exists(UsersFile(config), ignored);
+}
+
+std::vector<std::string> StartWarnings(const config::Config& config, const TlsMaterial& tls,
+                                       const AdminPassword& admin) {
+  std::vector<std::string> out = config::SecurityWarnings(config);
+  out.insert(out.end(), admin.warnings.begin(), admin.warnings.end());
   const std::string no_users = config::NoUsersWarning(config);
-  if (!no_users.empty() && !std::filesystem::exists(UsersFile(config), ignored))
-    out.push_back(no_users);
+  if (!no_users.empty() && !admin.requires_login && !HasNotedUsers(config)) out.push_back(no_users);
   const std::vector<std::string> expiry = ExpiryWarnings(tls);
   out.insert(out.end(), expiry.begin(), expiry.end());
   return out;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "prod/config/config.h"
+#include "prod/server/admin_password.h"
 #include "prod/server/preflight.h"
 
 namespace graphdb::prod {
@@ -18,8 +19,10 @@ std::map<std::string, int64_t> CertificatesExpire(const TlsMaterial& tls);
 // About certificates that have expired, or will within 30 days.
 std::vector<std::string> ExpiryWarnings(const TlsMaterial& tls);
 
-// Leaves a note in the data folder for StartWarnings, which runs without the database.
+// Leaves a note in the data folder for the checks at the start, which run without the database.
 void NoteUsers(const config::Config& config, bool exist);
-std::vector<std::string> StartWarnings(const config::Config& config, const TlsMaterial& tls);
+bool HasNotedUsers(const config::Config& config);
+std::vector<std::string> StartWarnings(const config::Config& config, const TlsMaterial& tls,
+                                       const AdminPassword& admin);
 
 }  // namespace graphdb::prod

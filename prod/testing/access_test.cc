@@ -161,6 +161,11 @@ TEST(AccessTest, EachRoleCanDoWhatItShouldAndNoMore) {
                                          security::HashPassword("p:w"), "' } } }");
     ASSERT_EQ(code_of("ROLE_ADMIN:p:w", {"Admin", add, role}), grpc::OK);
   }
+  // As from a node that has not yet learned of these users. The loop below shows that it adds none.
+  const std::string late =
+      absl::StrCat("admin { user { only_first: true add { name: 'nobody' role: ROLE_ADMIN ",
+                   "password_hash: '", security::HashPassword("p:w"), "' } } }");
+  ASSERT_EQ(code_of("ROLE_ADMIN:p:w", {"Admin", late, v1::ROLE_ADMIN}), grpc::OK);
   for (const Case& one : Cases()) {
     SCOPED_TRACE(one.rpc + " " + one.text);
     for (const char* login : {"", ":", "ROLE_ADMIN:wrong", "nobody:p:w"})

@@ -36,6 +36,7 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
   const v1::UserChange& change = request.has_add() ? request.add() : request.set_password();
   const std::string& name = request.has_remove() ? request.remove() : change.name();
   auto& all = *users->mutable_users();
+  if (request.has_add() && request.only_first() && !all.empty()) return absl::OkStatus();
   const auto known =
       absl::c_find_if(all, [&](const v1::User& user) { return user.name() == name; });
   if (known == all.end() && !request.has_add()) {
@@ -43,6 +44,11 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
     return absl::FailedPreconditionError(absl::StrCat("no user is named ", name));
   }
   if (request.has_remove()) {
+    if (request.keep_last() && all.size() == 1) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          name, " is the last user, and this node serves no anonymous clients; add another admin, ",
+          "or restart the nodes without an admin password"));
+    }
     all.erase(known);
   } else if (request.has_set_password()) {
     known->set_password_hash(change.password_hash());

@@ -99,7 +99,7 @@ TEST_F(BoltTckTest, Procedures) {
   static auto* const backend = new DriverBackend;
   std::promise<absl::Status> started;
   std::thread([&started, config = *config] {
-    const auto server = Server::Start(config, backend->procedures());
+    const auto server = Server::Start(config, {}, backend->procedures());
     started.set_value(server.status());
     if (server.ok()) (*server)->Run();
   }).detach();

@@ -124,6 +124,7 @@ class Node:
         self.config_file = self.home / "config.yaml"
         self.log_file = self.home / "stderr.log"
         self.process: subprocess.Popen[bytes] | None = None
+        self.env: dict[str, str] = {}  # further variables of the next start
         self.move(host)
 
     def move(self, host: str = "") -> None:
@@ -131,11 +132,13 @@ class Node:
         self.host = host or _random_host()
         self.raft, self.client, self.metrics = (free_address(self.host) for _ in range(3))
 
-    def start(self) -> None:
+    def start(self, stderr: int | None = None) -> None:
+        """`stderr` is a descriptor that gets the log instead of the file."""
         assert not self.running()
         with open(self.log_file, "ab") as log:
             self.process = subprocess.Popen([self.server, "--config", self.config_file],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                                            stdin=subprocess.DEVNULL, stdout=log,
+                                            stderr=stderr or log, env={**os.environ, **self.env})
 
     def running(self) -> bool:
         return self.process is not None and self.process.poll() is None

@@ -5,10 +5,13 @@ import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 from pathlib import Path
 
 from cluster import ClusterTest, eventually, get, main
+from prod.testing.drivers import wire_client as wire
+from prod.testing.launcher.nodes import free_address
 
 FILES = Path("prod/metrics/monitoring").resolve()
 
@@ -16,6 +19,10 @@ FILES = Path("prod/metrics/monitoring").resolve()
 def panel_queries():
     panels = json.loads((FILES / "dashboard.json").read_text())["panels"]
     return [target["expr"] for panel in panels for target in panel.get("targets", [])]
+
+
+def metric(node, series):
+    return float(re.search(rf"^{re.escape(series)} (.+)", get(node, "/metrics")[1], re.M)[1])
 
 
 class MonitoringTest(ClusterTest):
@@ -100,6 +107,75 @@ class MonitoringTest(ClusterTest):
             self.assertIn(part, page)
         cluster.nodes[2].kill()
         eventually("no other zone may", lambda: get(node, "/")[1].count("no majority in") == 2)
+
+
+class SingleNodeTest(ClusterTest):
+    def start(self, stderr=None, **sections):
+        self.nodes, address = self.cluster(size=1), free_address()
+        self.nodes.more = lambda node: {"bolt": {"listen_addr": address}, **sections}
+        (node,) = self.nodes.nodes
+        self.nodes.configure(node)
+        node.start(stderr)
+        self.nodes.wait_healthy(node)
+        self.client = wire.WireClient(address)
+        self.addCleanup(self.client.close)
+        self.client.shake_hands()
+        self.ask(wire.hello(), wire.logon("", ""))
+        return node
+
+    def ask(self, *messages):
+        self.client.send(b"".join(messages))
+        for _ in messages:
+            while (answer := self.client.answer())[1] == wire.RECORD:
+                pass
+            self.assertEqual(answer[1], wire.SUCCESS, answer)
+
+    def test_commits_of_writes_count_as_write_latency(self):
+        node = self.start()
+        begin, commit = wire.message(0x11, {}), wire.message(0x12)
+        writes = 'graphdb_operation_seconds_count{kind="write"}'
+        self.ask(begin, wire.run("CREATE (:L)"), wire.PULL, commit)
+        self.assertAlmostEqual(
+            metric(node, 'graphdb_operation_seconds_sum{kind="write"}'),
+            sum(metric(node, f'graphdb_request_seconds_sum{{method="{method}"}}')
+                for method in ("BoltRun", "BoltCommit")))
+        self.ask(begin, wire.run("MATCH (n) RETURN n"), wire.PULL, commit)
+        self.assertEqual(metric(node, writes), 2)
+        for statement in "MATCH (n) RETURN n", "CREATE (:L)":
+            self.nodes.cli("shell", stdin=f":begin\n{statement};\n:commit\n")
+        eventually("both commits have ended", lambda: 2 == metric(
+            node, 'graphdb_request_seconds_count{method="Commit"}'))
+        self.assertEqual(metric(node, writes), 4)
+        self.assertEqual(metric(node, 'graphdb_operation_seconds_count{kind="read"}'), 2)
+
+    def overflow_the_log(self, node):
+        dropped = metric(node, "graphdb_log_lines_dropped_total")
+        statement = wire.run("UNWIND range(1, 50000) AS i RETURN sum(i % 7) //" + "\1" * 1000)
+
+        def drops():
+            self.ask(*[statement, wire.PULL] * 100)
+            return metric(node, "graphdb_log_lines_dropped_total") > dropped
+        eventually("lines are dropped", drops)
+
+    def test_a_blocked_standard_error_stops_neither_the_node_nor_its_shutdown(self):
+        output = self.folder() / "output"
+        with open(output, "wb") as file:
+            reader = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=file)
+        self.addCleanup(reader.communicate)
+        self.addCleanup(reader.kill)
+        node = self.start(reader.stdin.fileno(), query={"slow_threshold": "1ms"})
+        reader.send_signal(signal.SIGSTOP)
+        self.overflow_the_log(node)
+        self.assertEqual(get(node, "/healthz")[0], 200)
+        reader.send_signal(signal.SIGCONT)
+        dropped = metric(node, "graphdb_log_lines_dropped_total")
+        slow = metric(node, "graphdb_slow_statements_total")
+        eventually("each line is written or counted",
+                   lambda: output.read_text().count("slow statement") + dropped == slow)
+        self.assertRegex(output.read_text(), f"Z warning node1 log: dropped {dropped:.0f} line")
+        reader.send_signal(signal.SIGSTOP)
+        self.overflow_the_log(node)
+        node.stop()
 
 
 if __name__ == "__main__":

@@ -10,11 +10,13 @@ import signal
 import socket
 import ssl
 import subprocess
+import threading
 import time
 import types
 
 from cluster import PROXY, SERVER, ClusterTest, eventually, get, main
-from prod.testing.launcher.nodes import Node, free_address
+from prod.testing.drivers import wire_client as wire
+from prod.testing.launcher.nodes import Node, attempt, free_address
 
 PASSWORD = "correct horse \u00e9"
 ADA = {"GRAPHDB_USER": "ada", "GRAPHDB_PASSWORD": PASSWORD}
@@ -315,6 +317,115 @@ class SecurityTest(ClusterTest):
             await_sides_up(1)
             shutil.copy(side.folder / "certs/ca.crt", side.folder / "trusted.crt")
             await_sides_up(2)
+
+
+class FirstUserTest(ClusterTest):
+    def with_password(self, size, **variables):
+        cluster = self.cluster(size)
+        self.bolt = {node.name: free_address(node.host) for node in cluster.nodes}
+        cluster.more = lambda node: {"bolt": {"listen_addr": self.bolt[node.name]}}
+        cluster.env.update(GRAPHDB_USER="admin", GRAPHDB_PASSWORD=PASSWORD)
+        for node in cluster.nodes:
+            node.env = variables or {"GRAPHDB_ADMIN_PASSWORD": PASSWORD}
+            cluster.configure(node)
+        return cluster
+
+    def await_ready(self, *nodes):
+        eventually("ready", lambda: all(get(node, "/readyz")[0] == 200 for node in nodes))
+
+    def bolt_admits_anonymous(self, node):
+        with contextlib.suppress(OSError, EOFError), \
+                contextlib.closing(wire.WireClient(self.bolt[node.name])) as client:
+            client.shake_hands()
+            client.send(wire.hello() + wire.message(0x6a, {"scheme": "none"}))
+            return client.tags(2)[1] == wire.SUCCESS
+        return False
+
+    def test_no_anonymous_request_is_accepted_while_a_cluster_forms(self):
+        cluster = self.with_password(3)
+        admitted, done = [], threading.Event()
+        self.addCleanup(done.set)
+
+        def knock():
+            while not done.wait(0.01):
+                admitted.extend(filter(self.bolt_admits_anonymous, cluster.nodes))
+        threading.Thread(target=knock, daemon=True).start()
+        alone = cluster.nodes[1]
+        alone.start()
+        eventually("the node listens", lambda: "listening for clients" in alone.log())
+        for command in ("cluster", "status"), ("exec", "CREATE (:Early)"):
+            self.refused(cluster.attempt(*command, GRAPHDB_USER=""), 1, "belongs to no cluster yet")
+        self.assertNotIn("first user", get(alone, "/readyz")[1])
+        # The admin can find out why it waits. Others may be users of the cluster that it will join.
+        self.assertIn('"cluster_id": ""', cluster.attempt(
+            "--format=json", "cluster", "status").stdout)
+        for other in {"GRAPHDB_USER": "ada"}, {"GRAPHDB_PASSWORD": "another"}:
+            self.refused(cluster.attempt("--timeout", 2, "cluster", "status", **other), 3,
+                         "no users yet")
+        for node in cluster.nodes[::2]:
+            node.start()
+        self.await_ready(*cluster.nodes)
+        done.set()
+        self.assertEqual(admitted, [])
+        for node in cluster.nodes:
+            self.assertEqual(cluster.value("MATCH (n) RETURN count(n)", at=node.client), 0)
+            self.assertNotRegex(node.log(), "security: (cannot|there are no users)")
+        eventually("one node has added the user", lambda: 1 == sum(
+            node.log().count("added the user admin") for node in cluster.nodes))
+
+    def test_a_restart_changes_no_user(self):
+        file = self.folder() / "password"
+        file.write_bytes(f"\ufeff{PASSWORD}\r\n\r\n".encode())
+        cluster = self.with_password(1, GRAPHDB_ADMIN_PASSWORD="",
+                                     GRAPHDB_ADMIN_PASSWORD_FILE=str(file))
+        (node,) = cluster.nodes
+
+        def restart():
+            node.stop()
+            node.start()
+            self.await_ready(node)
+            self.assertFalse(self.bolt_admits_anonymous(node))
+
+        node.start()
+        self.await_ready(node)
+        self.refused(cluster.attempt("stats", GRAPHDB_USER=""), 1, "requires a user name")
+        self.assertRegex(node.log(), r"graphdb 0.2.9 \(release \d")
+        self.refused(cluster.attempt("user", "remove", "admin"), 1, "is the last user")
+        self.assertEqual([record["outcome"] for record in node.audit()
+                          if 'add { name: "admin"' in record["action"]], ["done"])
+        cluster.cli("user", "passwd", "admin", "--password-stdin", stdin="changed")
+        restart()
+        self.refused(cluster.attempt("stats"), 1, "wrong user name or password")
+        cluster.env["GRAPHDB_PASSWORD"] = "changed"
+        add_admin(cluster)
+        cluster.cli("user", "remove", "admin")
+        restart()
+        self.assertEqual([user["name"] for user in cluster.json("user", "list")["users"]], ["ada"])
+        node.env = {"GRAPHDB_ADMIN_PASSWORD": "", "GRAPHDB_ADMIN_PASSWORD_REQUIRED": "true"}
+        restart()
+
+    def test_an_unusable_password_ends_the_server_before_it_listens(self):
+        (node,) = self.with_password(1).nodes
+        folder = self.folder()
+        texts = ["hush\nhush", "hush" * 257, " \r\n"]
+        for i, content in enumerate([*map(str.encode, texts), b"", "hush".encode("utf-16")]):
+            (folder / str(i)).write_bytes(content)
+        for variables in [
+                *({"GRAPHDB_ADMIN_PASSWORD": text} for text in texts),
+                *({"GRAPHDB_ADMIN_PASSWORD_FILE": str(path)}
+                  for path in [*folder.iterdir(), folder, folder / "none"]),
+                {"GRAPHDB_ADMIN_PASSWORD": "hush", "GRAPHDB_ADMIN_PASSWORD_FILE": "file"},
+                {"GRAPHDB_ADMIN_PASSWORD": "", "GRAPHDB_ADMIN_PASSWORD_REQUIRED": "true"},
+                {"GRAPHDB_ADMIN_PASSWORD_REQUIRED": "hush"}]:
+            for flags in ["--check-config"], []:
+                result = attempt(SERVER, "--config", node.config_file, *flags, **variables)
+                for name in variables:
+                    self.refused(result, 2, name)
+                self.assertNotRegex(result.stderr, "hush|listening")
+        result = attempt(SERVER, "--config", node.config_file, "--check-config",
+                         GRAPHDB_ADMIN_PASSWORD="")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertIn("GRAPHDB_ADMIN_PASSWORD is empty", result.stderr)
 
 
 if __name__ == "__main__":
