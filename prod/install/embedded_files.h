@@ -9,5 +9,7 @@ extern const char* const kClusterExample;     // config.yaml.example
 extern const char* const kMilestone2Example;  // milestone2.yaml.example
 extern const char* const kProxyUnit;          // prod/proxy/graphdb-write-proxy.service
 extern const char* const kProxyExample;       // write-proxy.yaml.example
+extern const char* const kAlertRules;         // prod/metrics/monitoring/alerts.yaml
+extern const char* const kDashboard;          // prod/metrics/monitoring/dashboard.json
 
 }  // namespace graphdb::install

@@ -66,6 +66,7 @@ class Installer {
   void InstallBundle(const fs::path& file);
   void InstallSeparatePrograms(const fs::path& server, const fs::path& cli);
   void InstallUnits();
+  void InstallMonitoring();
   void InstallExamples();
   absl::Status InstallUserAndFolders();
   absl::Status Finish();
@@ -154,6 +155,11 @@ void Installer::InstallUnits() {
   }
 }
 
+void Installer::InstallMonitoring() {
+  PutFile(BelowPrefix("share/graphdb/alerts.yaml"), kAlertRules, kTextMode);
+  PutFile(BelowPrefix("share/graphdb/dashboard.json"), kDashboard, kTextMode);
+}
+
 // Only examples are written. With a default config, an early start would make a data folder
 // that `graphdb restore` refuses.
 void Installer::InstallExamples() {
@@ -238,6 +244,7 @@ absl::Status InstallOrThrow(const InstallOptions& options, std::ostream& out) {
     installer.InstallSeparatePrograms(self, cli);
   }
   installer.InstallUnits();
+  installer.InstallMonitoring();
   installer.InstallExamples();
   GRAPHDB_RETURN_IF_ERROR(installer.InstallUserAndFolders());
   return installer.Finish();

@@ -75,6 +75,12 @@ check_single_file() {
   expect 1 "incomplete or damaged" ./truncated --version
 }
 
+# check_monitoring PREFIX
+check_monitoring() {
+  expect 0 "alert: GraphDBNodeDown" cat "$1/share/graphdb/alerts.yaml"
+  expect 0 '"panels"' python3 -m json.tool "$1/share/graphdb/dashboard.json"
+}
+
 check_install() {
   local before
   make_bare_root
@@ -82,6 +88,7 @@ check_install() {
   cmp "$single_file" "$root/usr/local/bin/graphdb"
   expect 0 755 stat -L -c %a "$root/usr/local/bin/graphdb-cli"
   expect 0 755 stat -c %a "$root/etc/graphdb"
+  check_monitoring "$root/usr/local"
   echo "# edited" | tee "$root/etc/graphdb/config.yaml" >>"$root/etc/graphdb/config.yaml.example"
   before=$(fingerprint "$root")
   expect 0 "already installed" "$root/usr/local/bin/graphdb" install --root "$root"
@@ -238,6 +245,7 @@ check_deb() {
   ! grep -E "^(replaced|created $target/usr)" deb.log || fail "the package and install disagree"
   [ -d "$target/var/lib/graphdb/data" ] || fail "the package did not create the folders"
   check_units "$target" /usr
+  check_monitoring "$target/usr"
   expect 0 "ca-certificates" dpkg-deb --field "$package"/graphdb_*.deb Depends
   expect 0 "graphdb-cli" "$target/usr/bin/graphdb-cli" --version
   expect 0 "graphdb-write-proxy" "$target/usr/bin/graphdb-write-proxy" --version

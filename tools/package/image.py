@@ -17,6 +17,8 @@ from typing import Any
 import bundle
 
 SOURCES = pathlib.Path(__file__).absolute().parent / "containers"
+MONITORING = [SOURCES.parents[2] / "prod/metrics/monitoring" / name
+              for name in ("alerts.yaml", "dashboard.json")]
 USER = 10001
 STATE = "/var/lib/graphdb"
 SCRATCH = "/var/tmp"
@@ -24,6 +26,8 @@ SCRATCH = "/var/tmp"
 TOOLS = ("bash", "cat", "curl", "df", "env", "ls", "mkdir", "mv", "rm", "sleep", "sort", "sync",
          "tar")
 ZONES = pathlib.Path("/usr/share/zoneinfo")
+# It describes the common terminals, for the line editor of `graphdb-cli shell`.
+TERMINALS_PACKAGE = "ncurses-base"
 # The machine's own list of authorities may have private ones, which must not enter the image.
 AUTHORITIES = pathlib.Path("/usr/share/ca-certificates/mozilla")
 MEDIA = "application/vnd.oci.image."
@@ -76,10 +80,13 @@ def _add_system(root: Archive, programs: list[pathlib.Path]) -> list[str]:
             root.link(str(path), str(path.readlink()))
         elif path.is_file():
             root.file(str(path), path.read_bytes())
+    for name in bundle.run("dpkg-query", "--listfiles", TERMINALS_PACKAGE).splitlines():
+        if entry := re.search(r"/terminfo/./[^/]+$", name):
+            root.file(f"/etc{entry[0]}", pathlib.Path(name).read_bytes())
     root.file("/etc/ssl/certs/ca-certificates.crt",
               b"\n".join(path.read_bytes() for path in sorted(AUTHORITIES.glob("*.crt"))))
     files = [path.resolve() for path in [*tools, *map(pathlib.Path, libraries)]]
-    return sorted({*bundle.packages_of(files), "ca-certificates", "tzdata"})
+    return sorted({*bundle.packages_of(files), "ca-certificates", TERMINALS_PACKAGE, "tzdata"})
 
 
 def _base_folder(programs: list[pathlib.Path], own_license: pathlib.Path) -> Archive:
@@ -106,6 +113,8 @@ def _root_folder(programs: dict[str, pathlib.Path], own_license: pathlib.Path) -
     for name in ("graphdb-entrypoint", "graphdb-probe", "graphdb-zone"):
         root.file(f"/usr/local/bin/{name}", (SOURCES / name).read_bytes(), 0o755)
     root.file("/usr/local/lib/graphdb-restore.sh", (SOURCES / "graphdb-restore.sh").read_bytes())
+    for path in MONITORING:
+        root.file(f"/usr/local/share/graphdb/{path.name}", path.read_bytes())
     root.link("/etc/graphdb/config.yaml", f"{STATE}/config.yaml")
     state = root.folder(STATE, 0o770)
     state.uid = state.gid = USER

@@ -71,6 +71,8 @@ def write_deb(folder: pathlib.Path, server: SingleFile, simulator: SingleFile, v
     for unit in UNITS:
         put(stage / "usr/lib/systemd/system" / unit.name,
             unit.read_bytes().replace(b"/usr/local/bin", b"/usr/bin"))
+    for path in image.MONITORING:
+        put(stage / "usr/share/graphdb" / path.name, path.read_bytes())
     kibibytes = sum(path.lstat().st_size for path in stage.rglob("*")) // 1024
     control = CONTROL.format(version=version, architecture=architecture, kibibytes=kibibytes,
                              libc=bundle.run("getconf", "GNU_LIBC_VERSION").split()[-1],

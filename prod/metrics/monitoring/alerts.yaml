@@ -10,6 +10,19 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+      # With service discovery, a target that is gone has no series `up`.
+      - alert: GraphDBClusterGone
+        expr: >-
+          (group by (job) (last_over_time(up{job=~"graphdb.*"}[1d]))
+          unless on (job) up{job=~"graphdb.*"})
+          or on () absent(up{job=~"graphdb.*"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'Prometheus finds no node of {{ or $labels.job "any cluster" }}'
+          description: >-
+            Check the pods and the service discovery. If the cluster was removed on purpose and
+            others remain, the alert ends after a day.
       - alert: GraphDBNodeNotReady
         expr: >-
           graphdb_ready == 0
@@ -280,6 +293,14 @@ groups:
           summary: "The garbage of group {{ $labels.group }} waits for: {{ $labels.cause }}"
           description: >-
             Its disk use grows meanwhile. See "Garbage collection" in docs/operating/monitoring.md.
+      - alert: GraphDBLogLinesDropped
+        expr: >-
+          increase(graphdb_log_lines_dropped_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops log lines"
+          description: >-
+            Its standard error is blocked or fails. graphdb-cli logs shows the latest lines.
       - alert: GraphDBUpgradeHeld
         expr: >-
           max by (job) (graphdb_upgrade_held) == 1

@@ -126,3 +126,28 @@ tests:
           - exp_labels: {job: graphdb, severity: critical}
             exp_annotations:
               summary: The target has lost part of the backup; see graphdb-cli backup status
+  - interval: 1m
+    input_series:
+      # One node of the first cluster disappears, then its other one, and then the second cluster.
+      - series: up{job="graphdb-a", instance="a1"}
+        values: 1+0x4 stale
+      - series: up{job="graphdb-a", instance="a2"}
+        values: 1+0x9 stale
+      - series: up{job="graphdb-b", instance="b1"}
+        values: 1+0x19 stale
+    alert_rule_test:
+      - {eval_time: 9m, alertname: GraphDBClusterGone, exp_alerts: []}
+      - eval_time: 12m
+        alertname: GraphDBClusterGone
+        exp_alerts:
+          - exp_labels: {job: graphdb-a, severity: critical}
+            exp_annotations:
+              summary: Prometheus finds no node of graphdb-a
+              description: &gone >-
+                Check the pods and the service discovery. If the cluster was removed on purpose and
+                others remain, the alert ends after a day.
+      - eval_time: 25h
+        alertname: GraphDBClusterGone
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations: {summary: Prometheus finds no node of any cluster, description: *gone}

@@ -21,7 +21,9 @@ x-node: &node
 x-environment: &environment
   GRAPHDB_PEERS: node1,node2,node3
   TMPDIR: /var/tmp
-  GRAPHDB_ADMIN_PASSWORD: ${GRAPHDB_ADMIN_PASSWORD:?set it to the password of the user admin}
+  # Compose reads this file for every command, but only the first start needs the password.
+  GRAPHDB_ADMIN_PASSWORD: ${GRAPHDB_ADMIN_PASSWORD:-}
+  GRAPHDB_ADMIN_PASSWORD_REQUIRED: "true"
 
 services:
   node1:

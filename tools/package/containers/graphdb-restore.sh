@@ -58,7 +58,7 @@ cluster_exists() {
       [ "${host%%.*}" != "${config[node_id]}" ] || continue
       answer=$(graphdb-cli --address "$host:9000" "${trust[@]}" --timeout 2 --format json \
         cluster status 2>&1) || true
-      if [[ $answer == *'"cluster_id": ""'* ]]; then
+      if [[ $answer == *'"cluster_id": ""'* || $answer == *'belongs to no cluster yet'* ]]; then
         ((++unattached))
       elif [[ $answer == *'"cluster_id": "'* || $answer == *'requires a user name'* ]]; then
         say "nothing is restored, because $host belongs to a cluster;" \

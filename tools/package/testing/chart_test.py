@@ -154,6 +154,10 @@ class ChartTest(unittest.TestCase):
         for probe in "startupProbe", "livenessProbe":
             self.assertEqual(node[probe]["httpGet"]["path"], "/healthz")
 
+    def test_an_update_pauses_between_pods_without_min_ready_seconds(self):
+        probe = pod()["containers"][0]["readinessProbe"]
+        self.assertGreaterEqual((probe.get("successThreshold", 1) - 1) * probe["periodSeconds"], 10)
+
     def test_wrong_values_are_named(self):
         for values, message in [
                 ({"nodes": -1}, "nodes"), ({"extraEnv": [{"value": "x"}]}, "extraEnv"),

@@ -3,6 +3,7 @@
 Call enter_namespaces() first. Nothing then reaches the machine's own network or mounts.
 """
 
+import collections
 import hashlib
 import json
 import os
@@ -85,6 +86,8 @@ class Host:
         self.settings = unpack(archive, self.root)
         self.user, self.group = map(int, self.settings["User"].split(":"))
         self.addresses: dict[str, str] = {}
+        self.cached: dict[str, str] = {}  # outdated addresses, which the name server prefers
+        self.queries: collections.Counter[str] = collections.Counter()  # by name
         self.started = 0
         resolver = self.root / "etc/resolv.conf"
         resolver.write_text(f"nameserver {GATEWAY}\n")
@@ -101,7 +104,9 @@ class Host:
             while query[at]:
                 labels.append(query[at + 1:at + 1 + query[at]].decode())
                 at += 1 + query[at]
-            address = self.addresses.get(".".join(labels).lower())
+            name = ".".join(labels).lower()
+            self.queries[name] += 1
+            address = self.cached.get(name) or self.addresses.get(name)
             record = b""
             if address and query[at + 1:at + 3] == b"\0\1":
                 record = struct.pack("!HHHIH", 0xc00c, 1, 1, 1, 4) + socket.inet_aton(address)

@@ -7,6 +7,7 @@ It needs root. The chart needs `helm`, and the driver needs $GRAPHDB_DRIVERS.
 """
 
 import base64
+import dataclasses
 import http.server
 import json
 import os
@@ -105,9 +106,12 @@ class Case(unittest.TestCase):
             self.assertEqual(nodes[i].stop(how) == 0, how == signal.SIGTERM, nodes[i].log())
             self.cli(nodes[2], "exec", "CREATE (:Item)")
             while_one_is_down(nodes)
+            if how == signal.SIGTERM:
+                host.cached[specs[i].dns_name] = nodes[i].address
             nodes[i] = self.start(specs[i])
             self.await_ready(*nodes)
             self.cli(nodes[i], "cluster", "status", "--wait-healthy")
+            host.cached.clear()
         for node in nodes:
             node.stop(signal.SIGKILL)
         nodes = self.start_all(specs)
@@ -136,6 +140,17 @@ class ImageTest(Case):
         self.await_ready(node)
         self.assertIn("requires a user", node.execute("graphdb-cli", "stats").stdout)
         self.assertEqual(self.number(node, "MATCH (n) RETURN n.at.offsetMinutes"), 120)
+        self.assertEqual(Path(f"/proc/{node.pid()}/task/{node.pid()}/children").read_text(), "")
+
+    def test_options_go_to_the_server(self):
+        for option, message in ("--help", "GraphDB server."), ("--version", "graphdb v"):
+            self.run_to_end(Spec("a", "a", {}, {}, [option]), 0, message)
+
+    def test_the_image_has_terminals_and_the_files_for_monitoring(self):
+        for path in ("etc/terminfo/x/xterm", "etc/terminfo/x/xterm-256color",
+                     "usr/local/share/graphdb/alerts.yaml",
+                     "usr/local/share/graphdb/dashboard.json"):
+            self.assertTrue((host.root / path).read_bytes())
 
     def test_the_image_of_the_simulator(self):
         root = host.folder / "simulator"
@@ -149,9 +164,14 @@ class ImageTest(Case):
         self.assertRegex(result.stdout, r"status 3\n.*\n +\| bolt://127.0.0.1:")
 
     def test_a_node_without_its_peers_is_alive_but_not_ready(self):
-        node = self.single("alone", GRAPHDB_PEERS="x, a1b2c3.example ,y\r\n")
+        node = self.single("alone", GRAPHDB_PEERS="x, a1b2c3.example ,y\r\n",
+                           GRAPHDB_ADMIN_PASSWORD=PASSWORD)
         wait_until(lambda: node.execute("graphdb-probe", "live").returncode == 0, node.log)
-        self.assertEqual(node.execute(*self.probe).returncode, 1)
+        result = node.execute(*self.probe)
+        self.assertEqual(result.returncode, 1)
+        self.assertNotIn("first user", result.stdout)
+        wait_until(lambda: host.queries["x"] >= 40, node.log)
+        self.assertEqual(node.log().count("cannot reach x "), 1, node.log())
 
     def test_wrong_settings_are_named(self):
         for name, value, message in [
@@ -164,7 +184,8 @@ class ImageTest(Case):
                 ("GRAPHDB_RESTORE_AT", "5", "needs GRAPHDB_RESTORE_FROM"),
                 ("GRAPHDB_RESTORE_FILE", "/a", "GRAPHDB_RESTORE_FILE is unknown"),
                 ("GRAPHDB_RESTORE_WITHOUT_USERS", "yes", "expected true or false"),
-                ("GRAPHDB_ADMIN_PASSWORD_FILE", "/none", "cannot read '/none'")]:
+                ("GRAPHDB_ADMIN_PASSWORD", "a\nb", "GRAPHDB_ADMIN_PASSWORD has more than one line"),
+                ("GRAPHDB_ADMIN_PASSWORD_FILE", "/none", "PASSWORD_FILE: cannot read /none")]:
             node = self.single("wrong", **{name: value})
             self.assertEqual(node.wait(), 2, node.log())
             self.assertIn(message, node.log())
@@ -254,11 +275,16 @@ class ComposeTest(Case):
         services = yaml.safe_load((dist / "compose.yaml").read_text())["services"]
         for name, service in services.items():
             self.assertEqual(service["healthcheck"]["test"], ["CMD", *self.probe])
-            environment = {key: re.sub(r"\$\{GRAPHDB_ADMIN_PASSWORD:\?.*\}", PASSWORD, value)
+            environment = {key: value.replace("${GRAPHDB_ADMIN_PASSWORD:-}", PASSWORD)
                            for key, value in service["environment"].items()}
             volumes = (volume.split(":") for volume in service["volumes"])
             specs.append(Spec(service["hostname"], name, environment,
                               {path: host.volume(volume) for volume, path in volumes}))
+        # Compose fills in the variables for `ps` and `down` as well, so the nodes have to refuse.
+        self.assertNotRegex((dist / "compose.yaml").read_text(), r"\$\{\w+:?\?")
+        unset = {**specs[0].environment, "GRAPHDB_ADMIN_PASSWORD": ""}
+        self.run_to_end(dataclasses.replace(specs[0], environment=unset), 2,
+                        "set GRAPHDB_ADMIN_PASSWORD")
         self.check_cluster(specs)
 
 

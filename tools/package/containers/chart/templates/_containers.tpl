@@ -81,13 +81,16 @@ volumeMounts:
 {{/*
 The two probes that restart a container must not depend on readiness: a node is not ready while it
 waits for a restore or copies its shards, which can take hours. Replaying a long log can take minutes.
+
+A pod is ready after its node has been for 10 s, which is the pause between the pods of an update.
+minReadySeconds cannot provide it, because some versions of Kubernetes ignore it with Parallel pods.
 */}}
 {{- define "graphdb.probes" -}}
 {{- $alive := dict "path" "/healthz" "port" "metrics" -}}
 {{- $probes := dict
   "startupProbe" (dict "httpGet" $alive "periodSeconds" 2 "timeoutSeconds" 5 "failureThreshold" 900)
   "livenessProbe" (dict "httpGet" $alive "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6)
-  "readinessProbe" (dict "exec" (dict "command" (list "graphdb-probe" "ready")) "periodSeconds" 2 "timeoutSeconds" 5) -}}
+  "readinessProbe" (dict "exec" (dict "command" (list "graphdb-probe" "ready")) "periodSeconds" 2 "timeoutSeconds" 5 "successThreshold" 6) -}}
 {{- range $name, $probe := $probes }}
 {{ $name }}: {{- include "graphdb.override" (list $probe (get $.Values $name)) | nindent 2 }}
 {{- end }}

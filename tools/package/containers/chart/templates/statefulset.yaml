@@ -13,7 +13,6 @@ spec:
   replicas: {{ .Values.nodes }}
   # No node is ready until a majority runs. Updates still restart one pod at a time.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
   {{- with .Values.updateStrategy }}
   updateStrategy: {{- toYaml . | nindent 4 }}
   {{- end }}
