@@ -2,7 +2,7 @@
 // pipe whose reader has stopped, a paused terminal, or a file on a stalled disk.
 //
 // Invariants, once the queue has been started:
-//   1. Only the queue's own thread writes to standard error, in the order of the calls.
+//   1. Only the queue's own thread writes the lines, in the order of the calls.
 //   2. At most kStderrQueueBytesMax wait. The oldest lines are dropped first. They are counted, and
 //      a warning takes their place in the output.
 //   3. While the output keeps up, a line has been written when WriteToStderr returns, so that it

@@ -1,5 +1,6 @@
 #include "prod/server/bus_error.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +18,7 @@ namespace {
 
 constexpr size_t kBusErrorLineBytesMax = 1024;
 constexpr long kNanosecondsPerMillisecond = 1'000'000;
+constexpr int kBlockedOutputWaitMs = 1000;
 
 std::string& BusErrorText() {
   static auto* const text = new std::string();
@@ -33,7 +35,10 @@ void OnBusError(int signal) {
       absl::SNPrintF(line.data(), line.size(), "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ error %s\n",
                      utc.year(), utc.month(), utc.day(), utc.hour(), utc.minute(), utc.second(),
                      now.tv_nsec / kNanosecondsPerMillisecond, BusErrorText());
-  (void)!write(STDERR_FILENO, line.data(), std::min(static_cast<size_t>(size), line.size() - 1));
+  pollfd output{STDERR_FILENO, POLLOUT, 0};
+  if (poll(&output, 1, kBlockedOutputWaitMs) > 0) {
+    (void)!write(STDERR_FILENO, line.data(), std::min(static_cast<size_t>(size), line.size() - 1));
+  }
   (void)std::raise(signal);
 }
 
