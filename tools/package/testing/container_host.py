@@ -111,7 +111,10 @@ class Host:
             if address and query[at + 1:at + 3] == b"\0\1":
                 record = struct.pack("!HHHIH", 0xc00c, 1, 1, 1, 4) + socket.inet_aton(address)
             head = struct.pack("!HHHHH", 0x8180 if address else 0x8183, 1, bool(record), 0, 0)
-            self._names.sendto(query[:2] + head + query[12:at + 5] + record, client)
+            answer = query[:2] + head + query[12:at + 5] + record
+            # Like a real server, it does not always answer in the order of the queries.
+            delay = 0.05 if self.queries[name] % 3 == 0 else 0
+            threading.Timer(delay, self._names.sendto, (answer, client)).start()
 
     def volume(self, name: str) -> Path:
         path = self.folder / "volumes" / name
