@@ -294,7 +294,7 @@ constexpr Feature kFeatures[] = {
     Alone("contention", 10, 362, &DrawContention),
     Alone("turns", 30, 220, &DrawTurns),
     Alone("raft-groups", 30, 24, &DrawRaftGroups),
-    Alone("late-attempts", 20, 17, &DrawLateAttempts),
+    Alone("late-attempts", 20, 28, &DrawLateAttempts),
     Alone("wide", 80, 409, &DrawWide),
 };
 

@@ -94,6 +94,7 @@ void DrawLateAttempts(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 2)) return;
   // The shards forget the sessions too, and the clocks of the clients disagree.
   options->duration = Duration::Seconds(20);
+  options->workloads.back().clients = 24;  // most of them are waiting
   clients.lost_ppm = 300'000;
   clients.late_ppm /= 2;
   clients.late_max = clients.tardy_max = Duration::Seconds(18);
