@@ -64,6 +64,11 @@ class Importer final : public SnapshotSink {
   absl::Status OnRecord(const SnapshotRecord& record) override;
   absl::Status OnEnd(const SnapshotSummary& summary) override;
 
+  // False once it is certain that the import uses no sorter.
+  bool may_sort() const {
+    return report_.begun || report_.unneeded ? sorted_.has_value()
+                                             : options_.sort.new_sorter != nullptr;
+  }
   const ImportReport& report() const { return report_; }
   // The error of the call that failed, as the cluster gave it.
   const absl::Status& cluster_error() const { return cluster_error_; }

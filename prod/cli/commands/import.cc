@@ -22,6 +22,7 @@
 #include "prod/cli/invocation.h"
 #include "prod/env/os_random.h"
 #include "prod/files/input_file.h"
+#include "prod/files/repeatable_input.h"
 #include "prod/files/temp_scratch_file.h"
 #include "prod/rpc/errors.h"
 #include "prod/terminal/plural.h"
@@ -38,60 +39,39 @@ struct ImportFlags {
   CsvImportFlags csv;
 };
 
-// The input, which can be read twice if it is a regular file or is kept in a temporary file.
+// Reads the records of the input, once or several times.
 class Input {
  public:
-  Input(std::unique_ptr<prod::InputFile> file, bool keep)
-      : file_(std::move(file)), keeps_(keep && !file_->rewindable()) {}
+  explicit Input(std::unique_ptr<prod::InputFile> file) : bytes_(std::move(file)) {}
 
-  bool repeatable() const { return keeps_ || file_->rewindable(); }
-  const std::string& name() const { return file_->name(); }
+  const prod::RepeatableInput& bytes() const { return bytes_; }
+  const std::string& name() const { return bytes_.name(); }
 
-  // Checks the whole input and passes its records to `sink`, which may be null.
-  absl::StatusOr<migrate::SnapshotSummary> Read(const char* label, migrate::SnapshotSink* sink) {
-    if (read_before_ && !keeps_) GRAPHDB_RETURN_IF_ERROR(file_->Rewind());
+  // Checks the whole input and passes its records to `importer`, which may be null. With `again`,
+  // the input can be read once more, unless the importer turns out not to sort.
+  absl::StatusOr<migrate::SnapshotSummary> Read(const char* label, migrate::Importer* importer,
+                                                bool again) {
+    GRAPHDB_RETURN_IF_ERROR(bytes_.Start(again));
     prod::TempScratchFile ids;
-    migrate::ReferenceCheck check(&ids, sink);
-    // The references of a repeatable input were checked in the first pass.
-    migrate::SnapshotReader reader(read_before_ ? sink : &check);
+    migrate::ReferenceCheck check(&ids, importer);
+    migrate::SnapshotReader reader(checked_ ? static_cast<migrate::SnapshotSink*>(importer)
+                                            : &check);
     terminal::Progress progress(label, "bytes");
-    for (uint64_t position = 0;;) {
-      GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, Next(position));
+    for (;;) {  // ends with the input
+      GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, bytes_.Next());
       if (bytes.empty()) break;
-      position += bytes.size();
       GRAPHDB_RETURN_IF_ERROR(reader.Feed(bytes));
-      progress.Update(position, Fraction(position));
+      progress.Update(bytes_.position(), bytes_.fraction());
+      if (importer != nullptr && !importer->may_sort()) bytes_.KeepNothing();
     }
-    read_before_ = true;
-    return reader.Finish();
+    absl::StatusOr<migrate::SnapshotSummary> summary = reader.Finish();
+    checked_ = checked_ || summary.ok();
+    return summary;
   }
 
  private:
-  absl::StatusOr<std::string> Next(uint64_t position) {
-    constexpr uint64_t kPieceBytes = 1u << 20;
-    if (read_before_ && keeps_) {
-      const uint64_t bytes = std::min(kPieceBytes, kept_bytes_ - position);
-      return bytes == 0 ? std::string() : kept_.Read(position, bytes);
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file_->Next());
-    if (keeps_ && !bytes.empty()) GRAPHDB_RETURN_IF_ERROR(kept_.Append(bytes).status());
-    kept_bytes_ += bytes.size();
-    return std::string(bytes);
-  }
-
-  std::optional<double> Fraction(uint64_t position) const {
-    const bool from_kept = read_before_ && keeps_;
-    const uint64_t size = from_kept ? kept_bytes_ : file_->size().value_or(0);
-    if (size == 0) return std::nullopt;
-    return static_cast<double>(from_kept ? position : file_->position()) /
-           static_cast<double>(size);
-  }
-
-  const std::unique_ptr<prod::InputFile> file_;
-  const bool keeps_;
-  prod::TempScratchFile kept_;
-  uint64_t kept_bytes_ = 0;
-  bool read_before_ = false;
+  prod::RepeatableInput bytes_;
+  bool checked_ = false;  // an earlier pass has checked the references
 };
 
 ExitCode FailInFile(const Input& input, const absl::Status& status, const Console& console) {
@@ -142,9 +122,6 @@ ExitCode ReportFailure(const migrate::Importer& importer, const Input& input,
     return Report(cluster, console);
   } else {
     PrintError(prod::ToErrorInfo(cluster).message(), console);
-  }
-  if (importer.report().sort_failed) {
-    console.err << "Set TMPDIR to a directory with more space, or pass --method batches.\n";
   }
   if (importer.report().begun) {
     console.err << "The import is unfinished, and the cluster refuses writes until it ends. Run "
@@ -212,11 +189,12 @@ ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method)
   if (flags.abort) return Abort(call, admin);
   absl::StatusOr<std::unique_ptr<prod::InputFile>> file = prod::InputFile::Open(flags.file);
   if (!file.ok()) return Fail(prod::ExitCodeOf(file.status()), file.status().message(), console);
-  // A repair removes the graph, so it must know beforehand that the file is complete.
-  Input input(*std::move(file), /*keep=*/flags.force);
+  Input input(*std::move(file));
   migrate::ImportOptions options{.run = prod::Entropy64() | 1};
-  if (input.repeatable()) {
-    const absl::StatusOr<migrate::SnapshotSummary> verified = input.Read("Verifying", nullptr);
+  // A repair removes the graph, so it must know beforehand that the file is complete.
+  if (flags.force || !input.bytes().is_pipe()) {
+    const absl::StatusOr<migrate::SnapshotSummary> verified =
+        input.Read("Verifying", nullptr, /*again=*/true);
     if (!verified.ok()) return FailInFile(input, verified.status(), console);
     if (flags.force && !verified->header.delta) {
       options.repair_to_digest = verified->digest.exact.ToHex();
@@ -226,14 +204,19 @@ ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method)
     options.sort = ScratchSortOptions(*client);
   }
   std::optional<migrate::Importer> importer(std::in_place, admin, options);
-  absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &*importer);
-  if (importer->report().sort_failed && input.repeatable()) {
+  const bool sorts = importer->may_sort();
+  absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &*importer, sorts);
+  // The sorter, the copy of a pipe and the check of the references share the temporary space.
+  const bool lacks_space =
+      importer->report().sort_failed ||
+      (importer->cluster_error().ok() && absl::IsResourceExhausted(summary.status()));
+  if (sorts && lacks_space && input.bytes().can_restart()) {
     PrintError(absl::StrCat("note: starting over without sorting, which is slower: ",
                             summary.status().message()),
                console);
     options.run = prod::Entropy64() | 1;
     options.sort = {};
-    summary = input.Read("Importing", &importer.emplace(admin, options));
+    summary = input.Read("Importing", &importer.emplace(admin, options), /*again=*/false);
   }
   if (!summary.ok()) return ReportFailure(*importer, input, summary.status(), console);
   PrintReport(importer->report(), summary->header, call);
@@ -275,7 +258,8 @@ void AddImportCommand(CommandSet* set) {
        .details = "CSV files are added to the graph. Their headers are those of neo4j-admin\n"
                   "(id:ID,age:int), of Gremlin (~id,~label) or plain names (id,age and src,dst).\n"
                   "Every row is checked before the first is written. An empty database takes\n"
-                  "100,000 rows or more as sorted tables, and refuses other writes meanwhile.\n\n"
+                  "100,000 rows or more as sorted tables. If another client writes meanwhile, the\n"
+                  "import starts over with transactions; --method sorted refuses that write.\n\n"
                   "For an export, a snapshot or a delta, the cluster must be empty, or hold an\n"
                   "earlier copy of the same source and have no writes of its own. While that\n"
                   "import runs, writes are refused and reads see the earlier copy.\n\n"
