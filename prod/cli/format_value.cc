@@ -11,7 +11,6 @@
 #include "core/graph/proto_convert.h"
 #include "core/graph/temporal_text.h"
 #include "nlohmann/json.hpp"
-#include "prod/cli/table.h"
 
 namespace graphdb::cli {
 namespace {
@@ -284,40 +283,9 @@ std::string ChangesText(const v1::QueryCounters& counters) {
   return changes.empty() ? "" : absl::StrJoin(changes, ", ") + "\n";
 }
 
-std::string ResultText(const client::QueryResult& result, size_t width) {
-  std::string out;
-  if (!result.columns.empty()) {
-    std::vector<Column> columns;
-    for (const std::string& title : result.columns) columns.push_back({title, 0});
-    Table table(columns);
-    for (const v1::Row& row : result.rows) {
-      std::vector<std::string> cells;
-      for (const v1::Value& value : row.values()) cells.push_back(ValueText(value));
-      cells.resize(columns.size());  // what came from the wire may be short or long
-      table.AddRow(std::move(cells));
-    }
-    out = table.ToString(width);
-    absl::StrAppend(&out, "(", result.rows.size(),
-                    result.rows.size() == 1 ? " row)\n" : " rows)\n");
-  }
-  out += ChangesText(result.counters);
-  if (out.empty()) out = "no changes\n";
-  return out;
-}
-
-Json ResultJson(const client::QueryResult& result) {
+Json CountersJson(const v1::QueryCounters& counters) {
   Json out;
-  out["columns"] = Json::array();
-  for (const std::string& column : result.columns) out["columns"].push_back(column);
-  out["rows"] = Json::array();
-  for (const v1::Row& row : result.rows) {
-    Json line = Json::array();
-    for (const v1::Value& value : row.values()) line.push_back(ValueJson(value));
-    out["rows"].push_back(std::move(line));
-  }
-  for (const Counter& counter : Changes(result.counters))
-    out["counters"][counter.name] = counter.value;
-  out["timestamp"] = result.timestamp;
+  for (const Counter& counter : Changes(counters)) out[counter.name] = counter.value;
   return out;
 }
 

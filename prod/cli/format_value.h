@@ -12,7 +12,6 @@
 #include <string>
 
 #include "nlohmann/json_fwd.hpp"
-#include "prod/client/client.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cli {
@@ -27,8 +26,6 @@ std::string ElementIdString(uint64_t id);
 
 // One line with the counters that are not 0, or nothing.
 std::string ChangesText(const v1::QueryCounters& counters);
-// A table with one line per row, and what was changed.
-std::string ResultText(const client::QueryResult& result, size_t width = 0);
-nlohmann::ordered_json ResultJson(const client::QueryResult& result);
+nlohmann::ordered_json CountersJson(const v1::QueryCounters& counters);
 
 }  // namespace graphdb::cli

@@ -77,21 +77,5 @@ TEST(FormatValueTest, DeepNestingIsCut) {
   EXPECT_NE(ValueText(value).find("..."), std::string::npos);
 }
 
-TEST(FormatValueTest, ResultsAreTablesWithCounts) {
-  client::QueryResult result;
-  result.columns = {"n.name", "count(*)"};
-  v1::Row row;
-  *row.add_values() = Text("Zoë");
-  *row.add_values() = Int(3);
-  result.rows.push_back(row);
-  EXPECT_EQ(ResultText(result),
-            "n.name  count(*)\n"
-            "'Zoë'   3\n"
-            "(1 row)\n");
-  client::QueryResult write;
-  write.counters.set_nodes_created(2);
-  EXPECT_EQ(ResultText(write), "nodes created: 2\n");
-}
-
 }  // namespace
 }  // namespace graphdb::cli

@@ -98,25 +98,6 @@ class ReadAtTransport final : public client::Transport {
   const uint64_t timestamp_;
 };
 
-class ObservedTransport final : public client::Transport {
- public:
-  ObservedTransport(std::unique_ptr<client::Transport> inner,
-                    std::function<void(const v1::ClientResponse&)> observer)
-      : inner_(std::move(inner)), observer_(std::move(observer)) {}
-
-  client::Attempt Call(const std::string& address, const v1::ClientRequest& request,
-                       Duration timeout, OnResponse on_response) override {
-    return inner_->Call(address, request, timeout, [&](const v1::ClientResponse& response) {
-      observer_(response);
-      return on_response(response);
-    });
-  }
-
- private:
-  const std::unique_ptr<client::Transport> inner_;
-  const std::function<void(const v1::ClientResponse&)> observer_;
-};
-
 }  // namespace
 
 Invocation::Invocation(GlobalFlags flags, std::ostream& out, std::ostream& err,
@@ -182,9 +163,6 @@ client::Client* Invocation::Connect(const ConnectOptions& options) {
   std::unique_ptr<client::Transport> transport = make_transport_(*std::move(tls));
   if (options.read_at != 0) {
     transport = std::make_unique<ReadAtTransport>(std::move(transport), options.read_at);
-  }
-  if (options.observer != nullptr) {
-    transport = std::make_unique<ObservedTransport>(std::move(transport), options.observer);
   }
   transports_.push_back(std::move(transport));
   clients_.push_back(std::make_unique<client::Client>(client_options, transports_.back().get()));

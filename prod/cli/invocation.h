@@ -49,9 +49,7 @@ struct ConnectOptions {
   // The number of a client among several of one command. It selects the address to begin with, and
   // only client 0 reports that it is still waiting.
   size_t number = 0;
-  // If set, sees every response before the client does.
-  std::function<void(const v1::ClientResponse&)> observer = nullptr;
-  // If set, lets another thread end a call. It cannot be combined with `observer` or `read_at`.
+  // If set, lets another thread end a call. It cannot be combined with `read_at`.
   client::Cancellation* cancellation = nullptr;
 };
 

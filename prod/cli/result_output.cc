@@ -1,142 +1,99 @@
 #include "prod/cli/result_output.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "absl/strings/match.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
-#include "absl/strings/str_replace.h"
-#include "core/base/escape.h"
-#include "nlohmann/json.hpp"
-#include "prod/cli/format_value.h"
-#include "prod/cli/table.h"
+#include "prod/rpc/errors.h"
 
 namespace graphdb::cli {
 namespace {
 
-using Json = nlohmann::ordered_json;
-
-// Deeper operators are not indented further.
-constexpr uint32_t kIndentLevelsMax = 32;
-
-std::string CsvText(std::string text, const CsvStyle& style) {
-  if (style.escape_control) text = EscapeControl(text);
-  const absl::string_view bare = absl::StripAsciiWhitespace(text);
-  double number = 0;
-  const bool numeric = absl::SimpleAtod(bare, &number);
-  const bool formula = !bare.empty() && absl::StrContains("=+-@", bare[0]) &&
-                       bare.find_first_not_of("0123456789.", bare[0] == '-' ? 1 : 0) != bare.npos;
-  // Quotes also tell a string from null, from a number and from a boolean.
-  const bool quoted = bare.empty() || bare.size() != text.size() || numeric ||
-                      absl::EqualsIgnoreCase(bare, "true") ||
-                      absl::EqualsIgnoreCase(bare, "false") ||
-                      text.find_first_of(",;|\t\"\r\n") != std::string::npos;
-  if (style.guard_formulas && formula) text.insert(0, "'");
-  return quoted ? absl::StrCat("\"", absl::StrReplaceAll(text, {{"\"", "\"\""}}), "\"") : text;
-}
-
-std::string CsvCell(const v1::Value& value, const CsvStyle& style) {
-  switch (value.kind_case()) {
-    case v1::Value::KIND_NOT_SET:
-      return "";
-    case v1::Value::kBoolValue:
-    case v1::Value::kIntValue:
-    case v1::Value::kFloatValue:
-      return ValueText(value);
-    case v1::Value::kStringValue:
-      return CsvText(value.string_value(), style);
-    case v1::Value::kBytesValue:
-      return CsvText(absl::Base64Escape(value.bytes_value()), style);
-    case v1::Value::kTemporalValue:
-      return CsvText(ValueJson(value).is_string() ? ValueJson(value).get<std::string>() : "",
-                     style);
-    default:
-      return CsvText(ValueJson(value).dump(-1, ' ', false, Json::error_handler_t::replace), style);
-  }
-}
-
-std::string ProfileText(const std::vector<v1::OperatorProfile>& profile, size_t width = 0) {
-  if (profile.empty()) return "";
-  Table table({{"Operator"}, {"Estimated"}, {"Rows"}, {"Calls"}, {"Time"}, {"Details"}});
-  for (const v1::OperatorProfile& step : profile) {
-    table.AddRow(
-        {std::string(size_t{2} * std::min(step.depth(), kIndentLevelsMax), ' ') + step.name(),
-         absl::StrCat(step.estimated_rows()), absl::StrCat(step.rows()), absl::StrCat(step.calls()),
-         absl::StrFormat("%.3f ms", static_cast<double>(step.time_ns()) / 1e6), step.details()});
-  }
-  return "\n" + table.ToString(width);
-}
-
-Json StatementJson(const StatementResult& statement) {
-  Json json = ResultJson(statement.result);
-  for (const v1::OperatorProfile& step : statement.profile) {
-    json["profile"].push_back({{"name", step.name()},
-                               {"details", step.details()},
-                               {"depth", step.depth()},
-                               {"estimated_rows", step.estimated_rows()},
-                               {"rows", step.rows()},
-                               {"calls", step.calls()},
-                               {"time_ns", step.time_ns()}});
-  }
-  for (const v1::Notification& notification : statement.result.notifications) {
-    json["notifications"].push_back({{"code", notification.code()},
-                                     {"title", notification.title()},
-                                     {"description", notification.description()}});
-  }
-  return json;
-}
+// Once printing has begun, rows are held only up to this size.
+constexpr size_t kBlockBytes = 256u << 10;
 
 }  // namespace
 
-ResultPrinter::ResultPrinter(const Console& console, std::string format, bool script,
-                             CsvStyle style)
-    : console_(console), format_(std::move(format)), script_(script), style_(style) {}
+ResultPrinter::ResultPrinter(const Console& console, Options options)
+    : console_(console), options_(std::move(options)) {}
 
-void ResultPrinter::Print(const StatementResult& statement) {
-  if (format_ == "csv") {
-    PrintCsv(statement);
-  } else if (format_ == "json") {
-    if (script_) console_.out << (std::exchange(printed_, true) ? "," : "[");
-    PrintJson(StatementJson(statement), console_);
-  } else {
-    console_.out << ResultText(statement.result, width_) << ProfileText(statement.profile, width_);
+void ResultPrinter::BeginAttempt() {
+  if (statement_.spool == nullptr) statement_ = {};
+  statement_.received = {};
+  statement_.diverged = false;
+}
+
+void ResultPrinter::OnRows(const std::vector<std::string>& columns, const v1::QueryRows& rows) {
+  if (statement_.format == nullptr) statement_.format = ResultFormat::Make(options_.style, columns);
+  Prefix& received = statement_.received;
+  Prefix& formatted = statement_.formatted;
+  for (const v1::Row& row : rows.rows()) {
+    if (statement_.diverged) return;
+    received = {received.rows + 1, KeyedHash128(received.hash, row.SerializeAsString())};
+    if (received.rows <= formatted.rows) {
+      statement_.diverged = received.rows == formatted.rows && received != formatted;
+    } else {
+      formatted = received;
+      Add(row);
+    }
   }
-  console_.out.flush();
-  for (const v1::Notification& notification : statement.result.notifications) {
+}
+
+void ResultPrinter::Add(const v1::Row& row) {
+  std::unique_ptr<OutputSpool>& spool = statement_.spool;
+  statement_.held_bytes += statement_.format->Add(row);
+  if (statement_.held_bytes <= (spool == nullptr ? kHeldBytesMax : kBlockBytes)) return;
+  if (spool == nullptr) {
+    spool = std::make_unique<OutputSpool>(console_.out, options_.may_write);
+    spool->Write(Separator(/*has_columns=*/true));
+  }
+  statement_.format->Flush([&spool](absl::string_view text) { spool->Write(text); });
+  statement_.held_bytes = 0;
+}
+
+const char* ResultPrinter::Separator(bool has_columns) {
+  if (options_.style.format == "json" && options_.script) {
+    return std::exchange(printed_, true) ? "," : "[";
+  }
+  return options_.style.format == "csv" && has_columns && std::exchange(printed_, true) ? "\n" : "";
+}
+
+absl::Status ResultPrinter::CheckAllPrinted(const client::QueryResult& result) const {
+  if (statement_.received == statement_.formatted) return absl::OkStatus();
+  constexpr char kCause[] =
+      "the statement was retried after rows had been printed, and then returned other rows";
+  if (!options_.may_write || result.kind == v1::STATEMENT_READ) {
+    return prod::ToStatus(prod::MakeError(absl::StatusCode::kUnavailable, v1::REASON_NONE, kCause));
+  }
+  return absl::DataLossError(absl::StrCat(kCause, "; the retry has succeeded"));
+}
+
+absl::Status ResultPrinter::End(const absl::StatusOr<client::QueryResult>& result) {
+  absl::Status status = result.ok() ? CheckAllPrinted(*result) : result.status();
+  Statement ended = std::exchange(statement_, {});
+  if (ended.spool != nullptr) {
+    // After Ctrl-C, nobody waits for the rest.
+    status.Update(ended.spool->Close(/*discard=*/absl::IsCancelled(status)));
+    if (!status.ok()) {
+      broken_off_ = true;
+      console_.out << ended.format->BreakOff() << std::flush;
+      PrintError("the printed result is incomplete", console_);
+    }
+  }
+  if (!status.ok()) return status;
+  if (ended.format == nullptr) ended.format = ResultFormat::Make(options_.style, result->columns);
+  if (ended.spool == nullptr) console_.out << Separator(!result->columns.empty());
+  ended.format->Flush([this](absl::string_view text) { console_.out << text; });
+  console_.out << ended.format->End(*result) << std::flush;
+  console_.err << ended.format->Remarks(*result);
+  for (const v1::Notification& notification : result->notifications) {
     PrintError("warning: " + notification.description(), console_);
   }
+  return status;
 }
 
 void ResultPrinter::Finish() {
-  if (format_ == "json" && script_) console_.out << (printed_ ? "]\n" : "[]\n");
-}
-
-// Standard output gets nothing but CSV, so the counters and the profile go to standard error.
-void ResultPrinter::PrintCsv(const StatementResult& statement) {
-  const client::QueryResult& result = statement.result;
-  const auto print_line = [&](const auto& cell_of) {
-    std::string line;
-    for (size_t i = 0; i < result.columns.size(); ++i) {
-      absl::StrAppend(&line, i == 0 ? "" : ",", cell_of(i));
-    }
-    // Readers skip an empty line.
-    console_.out << (line.empty() ? "\"\"" : line) << "\n";
-  };
-  if (!result.columns.empty()) {
-    if (std::exchange(printed_, true)) console_.out << "\n";
-    print_line([&](size_t i) { return CsvText(result.columns[i], style_); });
-    for (const v1::Row& row : result.rows) {
-      print_line([&](size_t i) {
-        const int index = static_cast<int>(i);
-        return index < row.values_size() ? CsvCell(row.values(index), style_) : "";
-      });
-    }
-  }
-  console_.err << ChangesText(result.counters) << ProfileText(statement.profile);
+  if (options_.style.format != "json" || !options_.script || broken_off_) return;
+  console_.out << (printed_ ? "]\n" : "[]\n");
 }
 
 }  // namespace graphdb::cli

@@ -1,47 +1,77 @@
-// ResultPrinter: prints the results of `query` and `exec` as a table, as JSON or as CSV.
+// ResultPrinter: prints the results of statements while their rows arrive, in bounded memory.
 // Notifications go to standard error in every format.
+//
+//   absl::Status status = printer.End(client->Query(text, parameters, read_only, &printer));
+//
+// Invariants:
+//   1. Nothing is printed until the statement has succeeded or its rows exceed kHeldBytesMax.
+//   2. If the statement is retried after that, the new rows must begin with the printed ones. What
+//      is printed is thus the result of the last attempt, or is marked as incomplete.
 //
 // Not synchronised.
 #pragma once
 
+#include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "core/base/hash128.h"
 #include "prod/cli/console.h"
+#include "prod/cli/output_spool.h"
+#include "prod/cli/result_format.h"
 #include "prod/client/client.h"
 
 namespace graphdb::cli {
 
-struct StatementResult {
-  client::QueryResult result;
-  std::vector<v1::OperatorProfile> profile;
-};
+inline constexpr size_t kHeldBytesMax = size_t{16} << 20;  // cli.held_bytes_max
 
-struct CsvStyle {
-  bool guard_formulas = true;   // an apostrophe precedes text that a spreadsheet would evaluate
-  bool escape_control = false;  // for a terminal
-};
-
-class ResultPrinter {
+class ResultPrinter final : public client::RowReceiver {
  public:
-  // `format` is "table", "json" or "csv". The results of a script form one array in JSON.
-  ResultPrinter(const Console& console, std::string format, bool script, CsvStyle style);
+  struct Options {
+    ResultStyle style;
+    bool script = false;  // its results form one array in JSON
+    // A reader that goes away must not stop the statement halfway.
+    bool may_write = true;
+  };
 
-  // Limits tables to this many columns of the terminal; 0: no limit.
-  void FitTo(size_t width) { width_ = width; }
-  void Print(const StatementResult& statement);
+  ResultPrinter(const Console& console, Options options);
+
+  void BeginAttempt() override;
+  void OnRows(const std::vector<std::string>& columns, const v1::QueryRows& rows) override;
+  // Ends the output of a statement. Returns its error, or one that says why rows are missing.
+  absl::Status End(const absl::StatusOr<client::QueryResult>& result);
   // Completes the output, also after a failure.
   void Finish();
 
  private:
-  void PrintCsv(const StatementResult& statement);
+  // The first rows of an attempt.
+  struct Prefix {
+    uint64_t rows = 0;
+    Hash128 hash = {};
+
+    bool operator==(const Prefix&) const = default;
+  };
+  struct Statement {
+    std::unique_ptr<ResultFormat> format;
+    size_t held_bytes = 0;
+    std::unique_ptr<OutputSpool> spool;  // set once rows are being printed
+    Prefix formatted;
+    Prefix received;  // of the present attempt
+    bool diverged = false;
+  };
+
+  void Add(const v1::Row& row);
+  // What separates the result from the previous one.
+  const char* Separator(bool has_columns);
+  absl::Status CheckAllPrinted(const client::QueryResult& result) const;
 
   const Console& console_;
-  const std::string format_;
-  const bool script_;
-  const CsvStyle style_;
-  size_t width_ = 0;
+  const Options options_;
+  Statement statement_;
   bool printed_ = false;
+  bool broken_off_ = false;
 };
 
 }  // namespace graphdb::cli

@@ -40,8 +40,8 @@ size_t TakeFitting(absl::string_view* text, size_t width) {
   return used;
 }
 
-void AddLines(const std::vector<std::string>& cells, const std::vector<size_t>& widths,
-              std::string* out) {
+void WriteLines(const std::vector<std::string>& cells, const std::vector<size_t>& widths,
+                absl::FunctionRef<void(absl::string_view)> write) {
   std::vector<absl::string_view> rest(cells.begin(), cells.end());
   for (bool more = true; more;) {  // each round consumes text
     more = false;
@@ -54,7 +54,7 @@ void AddLines(const std::vector<std::string>& cells, const std::vector<size_t>& 
       more = more || !rest[i].empty();
     }
     line.erase(line.find_last_not_of(' ') + 1);
-    *out += line + "\n";
+    write(line + "\n");
   }
 }
 
@@ -82,33 +82,51 @@ void Table::AddRow(std::vector<std::string> cells) {
 }
 
 std::string Table::ToString(size_t width_max) const {
+  std::string out;
+  Write(width_max, [&out](absl::string_view text) { out.append(text.data(), text.size()); });
+  return out;
+}
+
+void Table::Flush(size_t width_max, absl::FunctionRef<void(absl::string_view)> write) {
+  Write(width_max, write);
+  const std::vector<size_t> widths = NaturalWidths();
+  for (size_t i = 0; i < widths.size(); ++i) columns_[i].width_min = widths[i];
+  rows_.clear();
+  continued_ = true;
+}
+
+std::vector<size_t> Table::NaturalWidths() const {
   std::vector<size_t> widths;
-  std::vector<std::string> titles;
   for (const Column& column : columns_) {
     widths.push_back(std::max(column.width_min, DisplayWidth(column.title)));
-    titles.push_back(column.title);
   }
   for (const std::vector<std::string>& row : rows_) {
     GRAPHDB_CHECK_EQ(row.size(), columns_.size());
     for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], DisplayWidth(row[i]));
   }
-  if (width_max != 0 && !Fit(width_max, &widths) && !rows_.empty()) return Transposed(width_max);
-  std::string out;
-  AddLines(titles, widths, &out);
-  for (const std::vector<std::string>& row : rows_) AddLines(row, widths, &out);
-  return out;
+  return widths;
 }
 
-std::string Table::Transposed(size_t width_max) const {
+void Table::Write(size_t width_max, absl::FunctionRef<void(absl::string_view)> write) const {
+  std::vector<size_t> widths = NaturalWidths();
+  if (width_max != 0 && !Fit(width_max, &widths) && !rows_.empty()) {
+    return WriteTransposed(width_max, write);
+  }
+  std::vector<std::string> titles;
+  for (const Column& column : columns_) titles.push_back(column.title);
+  if (!continued_) WriteLines(titles, widths, write);
+  for (const std::vector<std::string>& row : rows_) WriteLines(row, widths, write);
+}
+
+void Table::WriteTransposed(size_t width_max,
+                            absl::FunctionRef<void(absl::string_view)> write) const {
   std::vector<size_t> widths = {0, width_max + kWrappedWidthMin};
   for (const Column& column : columns_) widths[0] = std::max(widths[0], DisplayWidth(column.title));
   Fit(width_max, &widths);
-  std::string out;
   for (const std::vector<std::string>& row : rows_) {
-    if (!out.empty()) out += "\n";
-    for (size_t i = 0; i < row.size(); ++i) AddLines({columns_[i].title, row[i]}, widths, &out);
+    if (continued_ || &row != &rows_.front()) write("\n");
+    for (size_t i = 0; i < row.size(); ++i) WriteLines({columns_[i].title, row[i]}, widths, write);
   }
-  return out;
 }
 
 }  // namespace graphdb::cli

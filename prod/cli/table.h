@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
 namespace graphdb::cli {
@@ -29,12 +30,18 @@ class Table {
   // Unless `width_max` is 0, long cells are wrapped, and if there are too many columns for that,
   // each cell is printed below the previous one.
   std::string ToString(size_t width_max = 0) const;
+  // Passes the same text to `write` in pieces, and forgets the rows. A further call continues the
+  // table: it repeats no header and narrows no column, except to stay within `width_max`.
+  void Flush(size_t width_max, absl::FunctionRef<void(absl::string_view)> write);
 
  private:
-  std::string Transposed(size_t width_max) const;
+  std::vector<size_t> NaturalWidths() const;
+  void Write(size_t width_max, absl::FunctionRef<void(absl::string_view)> write) const;
+  void WriteTransposed(size_t width_max, absl::FunctionRef<void(absl::string_view)> write) const;
 
   std::vector<Column> columns_;
   std::vector<std::vector<std::string>> rows_;
+  bool continued_ = false;
 };
 
 // The columns that a text takes on a terminal: two for an East Asian character, none for a mark.

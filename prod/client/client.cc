@@ -250,10 +250,15 @@ absl::Status Client::Cancelled(bool may_have_written) {
                             "cancelled; a write has no effect unless it had begun to commit"));
 }
 
-void Client::AddResponse(const v1::ClientResponse& response, QueryResult* result) {
+void Client::AddResponse(const v1::ClientResponse& response, QueryResult* result,
+                         RowReceiver* receiver) {
   const v1::QueryRows& rows = response.rows();
   if (rows.columns_size() > 0) result->columns = {rows.columns().begin(), rows.columns().end()};
-  result->rows.insert(result->rows.end(), rows.rows().begin(), rows.rows().end());
+  if (receiver == nullptr) {
+    result->rows.insert(result->rows.end(), rows.rows().begin(), rows.rows().end());
+  } else if (!result->columns.empty()) {
+    receiver->OnRows(result->columns, rows);
+  }
   if (!response.last()) return;
   result->counters = rows.counters();
   result->timestamp = response.commit_timestamp();
@@ -278,27 +283,27 @@ absl::StatusOr<v1::ClientRequest> Client::QueryOf(absl::string_view text, v1::Ma
 }
 
 absl::StatusOr<QueryResult> Client::Query(absl::string_view text, v1::MapValue parameters,
-                                          bool read_only) {
+                                          bool read_only, RowReceiver* receiver) {
   GRAPHDB_ASSIGN_OR_RETURN(v1::ClientRequest request,
                            QueryOf(text, std::move(parameters), read_only));
-  return RunQuery(std::move(request));
+  return RunQuery(std::move(request), receiver);
 }
 
 absl::StatusOr<QueryResult> Client::QueryAt(std::string at, absl::string_view text,
-                                            v1::MapValue parameters) {
+                                            v1::MapValue parameters, RowReceiver* receiver) {
   if (at.empty() || FirstInvalidUtf8(at))
     return absl::InvalidArgumentError("at: expected an RFC 3339 time or a commit timestamp");
   GRAPHDB_ASSIGN_OR_RETURN(v1::ClientRequest request,
                            QueryOf(text, std::move(parameters), /*read_only=*/true));
   request.set_at(std::move(at));
-  return RunQuery(std::move(request));
+  return RunQuery(std::move(request), receiver);
 }
 
 absl::Status Client::PastIgnored() {
   return absl::FailedPreconditionError("this server version cannot read the past; upgrade it");
 }
 
-absl::StatusOr<QueryResult> Client::RunQuery(v1::ClientRequest request) {
+absl::StatusOr<QueryResult> Client::RunQuery(v1::ClientRequest request, RowReceiver* receiver) {
   const bool read_only = request.query().read_only();
   const bool asks_for_past = !request.at().empty();
   bool of_the_past = false;
@@ -311,10 +316,13 @@ absl::StatusOr<QueryResult> Client::RunQuery(v1::ClientRequest request) {
   v1::BatchProgress progress;
   const absl::Status status =
       Call(std::move(request), !read_only, [&](const v1::ClientResponse& response) {
-        if (std::exchange(attempt, stats_.attempts) != stats_.attempts) result = QueryResult();
+        if (std::exchange(attempt, stats_.attempts) != stats_.attempts) {
+          result = QueryResult();
+          if (receiver != nullptr) receiver->BeginAttempt();
+        }
         if (response.has_progress()) progress = response.progress();
         if (response.has_progress() && options_.on_progress) options_.on_progress(progress);
-        AddResponse(response, &result);
+        AddResponse(response, &result, receiver);
         of_the_past = response.of_the_past();
         return true;
       });

@@ -80,6 +80,15 @@ struct QueryResult {
   std::vector<v1::Notification> notifications = {};
 };
 
+// Takes the columns and rows of a statement as they arrive, instead of QueryResult::rows.
+class RowReceiver {
+ public:
+  virtual ~RowReceiver() = default;
+  // Precedes the answer of each attempt. The rows of earlier attempts are not part of the result.
+  virtual void BeginAttempt() = 0;
+  virtual void OnRows(const std::vector<std::string>& columns, const v1::QueryRows& rows) = 0;
+};
+
 // How a call went, for load generators.
 struct CallStats {
   uint64_t attempts = 0;
@@ -98,11 +107,12 @@ class Client {
   std::unique_ptr<Client> NewSession() const;
 
   // `read_only`: a statement that writes is refused (READ_ONLY).
-  absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters,
-                                    bool read_only);
+  absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters, bool read_only,
+                                    RowReceiver* receiver = nullptr);
   // Reads the graph as it was at a time in RFC 3339 form, or at a commit timestamp in digits.
   absl::StatusOr<QueryResult> QueryAt(std::string at, absl::string_view text,
-                                      v1::MapValue parameters = {});
+                                      v1::MapValue parameters = {},
+                                      RowReceiver* receiver = nullptr);
   absl::StatusOr<v1::ClientResponse> Batch(v1::BatchRequest batch);
   // Transactions of several statements (transaction.h). Transact commits if `body` succeeds, and
   // runs it again after retryable errors until ClientOptions::timeout has passed.
@@ -150,10 +160,11 @@ class Client {
 
   static absl::StatusOr<v1::ClientRequest> QueryOf(absl::string_view text, v1::MapValue parameters,
                                                    bool read_only);
-  absl::StatusOr<QueryResult> RunQuery(v1::ClientRequest request);
+  absl::StatusOr<QueryResult> RunQuery(v1::ClientRequest request, RowReceiver* receiver);
   // The error for an answer from the present to a request for the past.
   static absl::Status PastIgnored();
-  static void AddResponse(const v1::ClientResponse& response, QueryResult* result);
+  static void AddResponse(const v1::ClientResponse& response, QueryResult* result,
+                          RowReceiver* receiver);
   static absl::Status Cancelled(bool may_have_written);
   bool IsCancelled() const;
   // Adds the credentials, and a write's session, sequence and first attempt number.

@@ -112,15 +112,17 @@ absl::Status Transaction::Step(v1::ClientRequest request, Transport::OnResponse 
   return client_->IsCancelled() ? Client::Cancelled(/*may_have_written=*/false) : StatusOf(attempt);
 }
 
-absl::StatusOr<QueryResult> Transaction::Query(absl::string_view text, v1::MapValue parameters) {
+absl::StatusOr<QueryResult> Transaction::Query(absl::string_view text, v1::MapValue parameters,
+                                               RowReceiver* receiver) {
   absl::StatusOr<v1::ClientRequest> request = Client::QueryOf(text, std::move(parameters), false);
   if (!request.ok()) {
     Rollback();
     return request.status();
   }
   QueryResult result;
+  if (receiver != nullptr) receiver->BeginAttempt();
   GRAPHDB_RETURN_IF_ERROR(Step(*std::move(request), [&](const v1::ClientResponse& response) {
-    Client::AddResponse(response, &result);
+    Client::AddResponse(response, &result, receiver);
     return true;
   }));
   wrote_ = wrote_ || result.kind != v1::STATEMENT_READ;

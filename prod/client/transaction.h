@@ -28,7 +28,8 @@ class Transaction {
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
-  absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters = {});
+  absl::StatusOr<QueryResult> Query(absl::string_view text, v1::MapValue parameters = {},
+                                    RowReceiver* receiver = nullptr);
   absl::StatusOr<v1::ClientResponse> Batch(v1::BatchRequest batch);
   // Returns the commit timestamp. If the answer is lost, it asks the other nodes for the outcome.
   absl::StatusOr<uint64_t> Commit();

@@ -94,16 +94,14 @@ class Runner {
       : call_(call),
         flags_(flags),
         parameters_(std::move(parameters)),
-        printer_(
-            call.console(), call.flags().format, flags.script(),
-            {.guard_formulas = !flags.verbatim, .escape_control = isatty(STDOUT_FILENO) != 0}) {}
+        printer_(call.console(), {.style = {.format = call.flags().format,
+                                            .guard_formulas = !flags.verbatim,
+                                            .escape_control = isatty(STDOUT_FILENO) != 0},
+                                  .script = flags.script(),
+                                  .may_write = !flags.read_only}) {}
 
   ExitCode RunAll(const std::vector<prod::ScriptStatement>& statements) {
-    const auto keep_profile = [this](const v1::ClientResponse& response) {
-      profile_ = List(response.rows().profile());
-    };
-    client_ = call_.Connect(
-        {.large_write = !flags_.read_only, .allows_batches = true, .observer = keep_profile});
+    client_ = call_.Connect({.large_write = !flags_.read_only, .allows_batches = true});
     if (client_ == nullptr) return kUsage;
     ExitCode code = kOk;
     for (size_t number = first(); number <= statements.size() && code == kOk; ++number) {
@@ -145,13 +143,23 @@ class Runner {
                                     : "";
       guard.emplace(call_, InterruptGuard::Write{*id, statement.text, advice, place});
     }
-    absl::StatusOr<client::QueryResult> result =
-        flags_.at == kAbsent ? client_->Query(statement.text, parameters_, flags_.read_only)
-                             : client_->QueryAt(flags_.at, statement.text, parameters_);
+    const absl::StatusOr<client::QueryResult> result =
+        flags_.at == kAbsent
+            ? client_->Query(statement.text, parameters_, flags_.read_only, &printer_)
+            : client_->QueryAt(flags_.at, statement.text, parameters_, &printer_);
     guard.reset();
-    if (!result.ok()) return ReportFailure(result.status(), statement, number, advice);
-    printer_.Print({*std::move(result), std::move(profile_)});
-    return kOk;
+    const absl::Status status = printer_.End(result);
+    if (status.ok()) return kOk;
+    if (!result.ok() || flags_.read_only || result->kind == v1::STATEMENT_READ) {
+      return ReportFailure(status, statement, number, advice);
+    }
+    // Only the output has failed, so the statement must not be run again.
+    PrintError(status.message(), call_.console());
+    return Fail(kRefused,
+                flags_.script() ? absl::StrCat("the script stopped after statement ", number,
+                                               ", which is committed")
+                                : "the statement is committed",
+                call_.console());
   }
 
   ExitCode ReportFailure(const absl::Status& status, const prod::ScriptStatement& statement,
@@ -183,7 +191,6 @@ class Runner {
   ResultPrinter printer_;
   client::Client* client_ = nullptr;
   uint32_t sequence_ = 0;  // of the client's last write
-  std::vector<v1::OperatorProfile> profile_;
 };
 
 absl::StatusOr<std::vector<prod::ScriptStatement>> StatementsOf(const Flags& flags) {

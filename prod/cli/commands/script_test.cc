@@ -5,7 +5,9 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "nlohmann/json.hpp"
 #include "prod/cli/commands/query.h"
+#include "prod/cli/result_output.h"
 #include "prod/cli/testing/command_runner.h"
 #include "prod/rpc/errors.h"
 #include "prod/testing/fresh_folder.h"
@@ -144,6 +146,105 @@ TEST_F(RunScriptTest, AProfileFollowsTheResult) {
               HasSubstr("  IndexSeek  0          7     2      1.500 ms  :A\\u001b(id)\n"));
   cli_.Run({"query", "X", "--format=json"});
   EXPECT_THAT(cli_.out, HasSubstr("\"time_ns\": 1500000"));
+}
+
+TEST_F(RunScriptTest, ResultsAreTablesWithCounts) {
+  rows()->mutable_counters()->set_nodes_created(2);
+  cli_.Run({"exec", "X"});
+  EXPECT_EQ(cli_.out, "nodes created: 2\n");
+  rows()->clear_counters();
+  rows()->add_columns("n.name");
+  rows()->add_columns("count(*)");
+  v1::Row* const row = rows()->add_rows();
+  row->add_values()->set_string_value("Zoë");
+  row->add_values()->set_int_value(3);
+  cli_.Run({"query", "X"});
+  EXPECT_EQ(cli_.out, "n.name  count(*)\n'Zoë'   3\n(1 row)\n");
+}
+
+// A result of one column, whose rows exceed what the CLI holds back.
+class LargeResultTest : public ::testing::Test {
+ protected:
+  static constexpr size_t kValueBytes = 1u << 20;
+  static constexpr size_t kRows = kHeldBytesMax / kValueBytes + 4;
+
+  static std::string ValueOf(size_t row) {
+    return std::string(kValueBytes, static_cast<char>('a' + row));
+  }
+
+  // Sends the rows from `first` to before `end`, and then fails for `reason`, if there is one.
+  void Answer(size_t first, size_t end, std::optional<v1::ErrorReason> reason = std::nullopt) {
+    std::vector<v1::ClientResponse>& responses = cli_.node.responses;
+    responses.assign(1, {});
+    responses[0].mutable_rows()->add_columns("s");
+    for (size_t row = first; row < end; ++row) {
+      responses.emplace_back().mutable_rows()->add_rows()->add_values()->set_string_value(
+          ValueOf(row));
+    }
+    responses.back().set_last(!reason.has_value());
+    const absl::StatusCode code = reason == v1::UNAVAILABLE_SHARD
+                                      ? absl::StatusCode::kUnavailable
+                                      : absl::StatusCode::kInvalidArgument;
+    cli_.node.error = reason.has_value() ? prod::MakeError(code, *reason, "no") : v1::ErrorInfo();
+  }
+
+  // The first attempt breaks off after `rows`, and the second begins with the row `first`.
+  ExitCode RunTwice(size_t rows, size_t first, size_t end, const char* command = "query") {
+    cli_.node.meanwhile = [=, this, attempts = 0]() mutable {
+      attempts++ == 0 ? Answer(0, rows, v1::UNAVAILABLE_SHARD) : Answer(first, end);
+    };
+    return cli_.Run({command, "--format=csv", "X"});
+  }
+
+  static std::string Lines(size_t first, size_t end, const char* quote = "") {
+    std::string text = "s\n";
+    for (size_t row = first; row < end; ++row) {
+      absl::StrAppend(&text, quote, ValueOf(row), quote, "\n");
+    }
+    return text;
+  }
+
+  CommandRunner cli_{AddQueryCommands};
+};
+
+TEST_F(LargeResultTest, EachFormatIsComplete) {
+  Answer(0, kRows);
+  ASSERT_EQ(cli_.Run({"query", "X"}), kOk);
+  EXPECT_TRUE(cli_.out == absl::StrCat(Lines(0, kRows, "'"), "(", kRows, " rows)\n"));
+  ASSERT_EQ(cli_.Run({"query", "--format=json", "X"}), kOk);
+  const auto json = nlohmann::ordered_json::parse(cli_.out);
+  EXPECT_EQ(json["rows"].size(), kRows);
+  EXPECT_TRUE(cli_.out == json.dump(2) + "\n");
+}
+
+TEST_F(LargeResultTest, AnErrorLeavesNoResultOrOneThatIsVisiblyIncomplete) {
+  Answer(0, 3, v1::SEMANTIC);
+  EXPECT_EQ(cli_.Run({"query", "X"}), kRefused);
+  EXPECT_EQ(cli_.out, "");
+  Answer(0, kRows, v1::SEMANTIC);
+  EXPECT_EQ(cli_.Run({"query", "X"}), kRefused);
+  EXPECT_TRUE(cli_.out.ends_with("'\n(the result is incomplete)\n"));
+  EXPECT_THAT(cli_.err, HasSubstr("the printed result is incomplete"));
+  EXPECT_EQ(cli_.Run({"query", "--format=csv", "X"}), kRefused);
+  EXPECT_TRUE(cli_.out.ends_with("\n\"the result is incomplete\n"));
+  const std::string script = prod::FreshFolder() + "/a.cypher";
+  std::ofstream(script) << "X;";
+  EXPECT_EQ(cli_.Run({"query", "--format=json", "--file", script}), kRefused);
+  EXPECT_TRUE(cli_.out.starts_with("[{"));
+  EXPECT_TRUE(cli_.out.ends_with("\"\n    ]\n"));
+}
+
+TEST_F(LargeResultTest, ARetryPrintsEachRowOnceOrFails) {
+  EXPECT_EQ(RunTwice(3, 1, 2), kOk);
+  EXPECT_TRUE(cli_.out == Lines(1, 2));
+  EXPECT_EQ(RunTwice(kRows - 1, 0, kRows), kOk);
+  EXPECT_TRUE(cli_.out == Lines(0, kRows));
+  for (const auto& [first, end] : {std::pair<size_t, size_t>(1, kRows + 1), {0, 2}}) {
+    EXPECT_EQ(RunTwice(kRows - 1, first, end), kUnavailable);
+    EXPECT_TRUE(cli_.out == Lines(0, kRows - 1) + "\"the result is incomplete\n");
+  }
+  EXPECT_EQ(RunTwice(kRows - 1, 0, 2, "exec"), kRefused);
+  EXPECT_THAT(cli_.err, HasSubstr("the statement is committed"));
 }
 
 }  // namespace

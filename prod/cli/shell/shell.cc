@@ -110,17 +110,16 @@ std::vector<std::string> Shell::CommandNames() {
 absl::Status Shell::RunStatement(const std::string& text) {
   if (transaction_ != nullptr && !transaction_->is_open())
     return Misuse("the statement is ignored");
+  ResultPrinter printer(call_.console(), {.style = {.format = call_.flags().format,
+                                                    .width = WindowWidth(),
+                                                    .escape_control = isatty(STDOUT_FILENO) != 0}});
   const absl::Time begun = absl::Now();
-  absl::StatusOr<client::QueryResult> result = transaction_ != nullptr
-                                                   ? transaction_->Query(text, parameters_)
-                                                   : client_->Query(text, parameters_, false);
+  const absl::StatusOr<client::QueryResult> result =
+      transaction_ != nullptr ? transaction_->Query(text, parameters_, &printer)
+                              : client_->Query(text, parameters_, false, &printer);
   const absl::Duration taken = absl::Now() - begun;
-  if (!result.ok()) return ExplainInterruptedWrite(text, result.status());
-  ResultPrinter printer(call_.console(), call_.flags().format, false,
-                        {.escape_control = isatty(STDOUT_FILENO) != 0});
-  printer.FitTo(WindowWidth());
-  std::vector<v1::OperatorProfile> profile = std::move(result->profile);
-  printer.Print({*std::move(result), std::move(profile)});
+  const absl::Status status = printer.End(result);
+  if (!status.ok()) return ExplainInterruptedWrite(text, status);
   if (timing_) {
     call_.console().err << absl::StrFormat("Time: %.1f ms\n", absl::ToDoubleMilliseconds(taken));
   }

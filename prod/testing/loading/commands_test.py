@@ -13,6 +13,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
@@ -54,6 +55,43 @@ class NodeTest(unittest.TestCase):
     def counts(self) -> list[int]:
         stats = self.node.json("stats")
         return [stats["nodes"], stats["edges"]]
+
+
+class LargeResultTest(NodeTest):
+    ROWS = 1_500
+    VALUE = "x" * 100_000
+    STATEMENT = f"UNWIND range(1, {ROWS}) AS i RETURN i, '{VALUE}' AS s;"
+
+    def measure(self, statement: str, *arguments: str) -> tuple[int, int]:
+        """Returns the number of rows that the command prints, and its peak memory in bytes."""
+        with mock.patch.dict(os.environ, TMPDIR=str(self.folder),
+                             ASAN_OPTIONS="quarantine_size_mb=1"):
+            process = self.start(*arguments)
+        process.stdin.write(statement)
+        process.stdin.close()
+        rows = sum(self.VALUE in line for line in process.stdout)
+        _, status, usage = os.wait4(process.pid, 0)
+        self.assertEqual(status, 0, process.stderr.read())
+        return rows, usage.ru_maxrss * 1024
+
+    def test_the_cli_needs_less_memory_than_the_result(self) -> None:
+        _, idle = self.measure("RETURN 1;", "query")
+        for arguments in (["query"], ["query", "--format=json"], ["exec", "--format=csv"],
+                          ["shell"]):
+            with self.subTest(arguments):
+                rows, peak = self.measure(self.STATEMENT, *arguments)
+                self.assertEqual(rows, self.ROWS)
+                self.assertLess(peak - idle, self.ROWS * len(self.VALUE) * 2 // 3)
+
+    def test_a_statement_ends_while_nobody_reads_its_result(self) -> None:
+        with mock.patch.dict(os.environ, TMPDIR=str(self.folder)):
+            process = self.start("query", "--format=csv", self.STATEMENT)
+        self.assertEqual(process.stdout.readline(), "i,s\n")
+        retry(60, lambda: expect_equal(
+            "statements", len(self.node.rows("SHOW TRANSACTIONS")), 1))
+        self.assertEqual([int(line.partition(",")[0]) for line in process.stdout],
+                         list(range(1, self.ROWS + 1)))
+        self.assertEqual(process.wait(), 0)
 
 
 class ImportTest(NodeTest):
