@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/api/health_text.h"
+#include "core/cluster/members/edits.h"
 #include "core/cluster/scrub/findings.h"
 #include "core/cluster/topology/placement.h"
 
@@ -90,9 +91,23 @@ std::string RecoveryAdvice(const v1::MetaStateView& meta, const std::vector<Node
                       "`, which can lose acknowledged writes.");
 }
 
+// Whether the other nodes can take its replicas, without which it cannot be removed either.
+bool CanDrain(const v1::MetaStateView& meta, const std::vector<NodeReport>& nodes, NodeId node) {
+  if (!HasTopology(meta)) return false;
+  std::set<NodeId> down;
+  for (uint32_t other = 0; other < nodes.size(); ++other) {
+    if (NodeId(other) != node && !nodes[other].status.has_value()) down.insert(NodeId(other));
+  }
+  v1::MembershipRequest request;
+  request.set_drain(nodes[node.value()].name);
+  v1::Topology planned = meta.topology();
+  return EditTopology(request, meta, &planned, down).ok();
+}
+
 // Empty if nothing is to be done about the node.
-std::string NodeAdvice(const v1::MetaStateView& meta, NodeId node, const std::string& name,
-                       const Trouble& all) {
+std::string NodeAdvice(const v1::MetaStateView& meta, const std::vector<NodeReport>& nodes,
+                       NodeId node, const Trouble& all) {
+  const std::string& name = nodes[node.value()].name;
   if (all.beyond_repair.contains(name)) {
     return absl::StrCat("The data of ", name, " is damaged, and no other node has an intact copy ",
                         "of all of it. Restore a backup.");
@@ -103,10 +118,13 @@ std::string NodeAdvice(const v1::MetaStateView& meta, NodeId node, const std::st
   }
   if (!all.down.contains(name) && !all.awaited.contains(name)) return "";
   if (shard::FindMember(meta, node) == nullptr) {
-    return absl::StrCat("Start ", name, ", so that it receives its replicas. If it is not ",
-                        "wanted any more, run `graphdb-cli node remove ", name, "`.");
+    const std::string start = absl::StrCat("Start ", name, ", so that it receives its replicas.");
+    if (!CanDrain(meta, nodes, node)) return start;
+    return absl::StrCat(start, " If it is not wanted any more, run `graphdb-cli node remove ", name,
+                        "`.");
   }
   if (!all.down.contains(name)) {
+    if (!CanDrain(meta, nodes, node)) return absl::StrCat("Start ", name, ".");
     return absl::StrCat("Start ", name, ", or run `graphdb-cli node drain ", name,
                         "` to give its replicas to other nodes.");
   }
@@ -116,8 +134,13 @@ std::string NodeAdvice(const v1::MetaStateView& meta, NodeId node, const std::st
     return absl::StrCat("Wait until the replicas of ", name,
                         " have moved to other nodes; `graphdb-cli node list` shows the progress.");
   }
+  const std::string for_good =
+      CanDrain(meta, nodes, node)
+          ? absl::StrCat("if it will not return, run `graphdb-cli node remove ", name, "`.")
+          : "to start it on another machine, add that machine's --raft-address and "
+            "--client-address.";
   return absl::StrCat("Start ", name, ". If its data is lost, run `graphdb-cli node replace ", name,
-                      "` first; if it will not return, run `graphdb-cli node remove ", name, "`.");
+                      "` first; ", for_good);
 }
 
 }  // namespace
@@ -156,7 +179,7 @@ void AddAdvice(const v1::MetaStateView& meta, const std::vector<NodeReport>& nod
         "An election takes a few seconds. If this lasts, run `graphdb-cli cluster connectivity`.");
   }
   for (uint32_t node = 0; node < nodes.size(); ++node) {
-    const std::string advice = NodeAdvice(meta, NodeId(node), nodes[node].name, all);
+    const std::string advice = NodeAdvice(meta, nodes, NodeId(node), all);
     if (!advice.empty()) health->add_remedies(advice);
   }
   NodeNames catching_up = all.behind;

@@ -88,6 +88,16 @@ TEST_F(HealthTest, ADeadNodeMakesItsPartnersIndispensable) {
   EXPECT_EQ(MayStop(), "n3n4n5");
 }
 
+TEST_F(HealthTest, RemovalIsSuggestedOnlyIfOtherNodesCanTakeTheReplicas) {
+  Kill(2);
+  EXPECT_THAT(Health().remedies(), ElementsAre(HasSubstr("node remove n3")));
+  for (const int spare : {3, 4}) {
+    meta_.mutable_topology()->mutable_members(spare)->set_standing(v1::Member::DRAINING);
+  }
+  EXPECT_THAT(Health().remedies(), ElementsAre(HasSubstr("node replace n3")));
+  EXPECT_THAT(Health().remedies(), ElementsAre(::testing::Not(HasSubstr("node remove"))));
+}
+
 TEST_F(HealthTest, RecoveryNamesEveryNodeThatIsDown) {
   for (const size_t node : {0, 1, 4}) Kill(node);
   EXPECT_THAT(Health().problems(), ElementsAre(HasSubstr("no majority: the meta group and shard")));

@@ -112,7 +112,7 @@ Json MembersJson(const v1::MembershipState& state) {
   return out;
 }
 
-std::string MembersText(const v1::MembershipState& state) {
+std::string MembersText(const v1::MembershipState& state, const LeaderCounts* leaders) {
   Table table({{"Node", 12},
                {"State", 9},
                {"Raft address"},
@@ -124,7 +124,7 @@ std::string MembersText(const v1::MembershipState& state) {
     table.AddRow(
         {node.name(), StateText(node), node.raft_address(), node.client_address(),
          absl::StrCat(node.replicas(), moving ? absl::StrCat(" -> ", node.target_replicas()) : ""),
-         absl::StrCat(node.preferred_leaders())});
+         absl::StrCat(leaders != nullptr ? leaders->at(node.name()) : node.preferred_leaders())});
   }
   return absl::StrCat(
       table.ToString(), "Replication factor: ",
@@ -230,6 +230,23 @@ ExitCode Membership::Print(const std::string& text) const {
   } else {
     call_->console().out << text;
   }
+  return kOk;
+}
+
+ExitCode Membership::PrintWithLeaders() const {
+  v1::AdminRequest request;
+  request.mutable_cluster_status();
+  const absl::StatusOr<v1::AdminResponse> answer = given_->Admin(request);
+  if (!answer.ok()) return Report(answer.status(), call_->console());
+  LeaderCounts leaders;
+  for (const v1::MemberInfo& node : state_.nodes()) leaders[node.name()] = 0;
+  for (const v1::NodeStatus& node : answer->cluster_status().nodes()) {
+    leaders[node.name()] = static_cast<uint32_t>(node.shards_led_size());
+  }
+  if (!call_->json()) return Print(MembersText(state_, &leaders));
+  Json json = MembersJson(state_);
+  for (Json& node : json["nodes"]) node["leaders"] = leaders.at(node["node"].get<std::string>());
+  PrintJson(json, call_->console());
   return kOk;
 }
 

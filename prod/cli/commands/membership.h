@@ -3,6 +3,8 @@
 // Not synchronised.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -17,7 +19,10 @@ namespace graphdb::cli {
 const v1::MemberInfo* FindMember(const v1::MembershipState& state, const std::string& name);
 // Every replica is where it should be.
 bool IsSettled(const v1::MembershipState& state);
-std::string MembersText(const v1::MembershipState& state);
+// The number of shards that each node leads at present, by its name.
+using LeaderCounts = std::map<std::string, uint32_t>;
+// Without `leaders`, the text shows the planned numbers.
+std::string MembersText(const v1::MembershipState& state, const LeaderCounts* leaders = nullptr);
 nlohmann::ordered_json MembersJson(const v1::MembershipState& state);
 
 // Each method prints its own errors and returns the command's exit status.
@@ -33,6 +38,8 @@ class Membership {
   ExitCode Wait(absl::FunctionRef<bool(const v1::MembershipState&)> done);
   // Prints `text`, or the state as JSON.
   ExitCode Print(const std::string& text) const;
+  // Prints the members with the shards that they lead. Requires an answer.
+  ExitCode PrintWithLeaders() const;
 
   // The last answer, with the changes that the requests have made.
   const v1::MembershipState& state() const { return state_; }

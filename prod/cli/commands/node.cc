@@ -54,7 +54,7 @@ ExitCode ListNodes(Invocation& call, const NodeFlags& flags) {
   Membership members(&call);
   ExitCode code = members.List();
   if (code == kOk && flags.wait) code = members.Wait(IsAtRest);
-  return code != kOk ? code : members.Print(MembersText(members.state()));
+  return code != kOk ? code : members.PrintWithLeaders();
 }
 
 ExitCode Add(Invocation& call, const NodeFlags& flags) {

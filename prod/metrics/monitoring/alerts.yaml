@@ -58,8 +58,8 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} is short of replicas"
           description: >-
-            Start the nodes that graphdb-cli cluster status names, or run graphdb-cli node replace
-            or node remove. Stop no other node.
+            Start the nodes that graphdb-cli cluster status names, or follow its advice to replace
+            or remove them. Stop no other node.
       - alert: GraphDBMoveBlocked
         expr: >-
           min by (job, group) (graphdb_group_replicas_blocked) > 0

@@ -35,8 +35,8 @@ tests:
             exp_annotations:
               summary: Group 2 is short of replicas
               description: >-
-                Start the nodes that graphdb-cli cluster status names, or run graphdb-cli node replace
-                or node remove. Stop no other node.
+                Start the nodes that graphdb-cli cluster status names, or follow its advice to replace
+                or remove them. Stop no other node.
       - {eval_time: 11m, alertname: GraphDBMoveBlocked, exp_alerts: []}
       - eval_time: 50m
         alertname: GraphDBMoveBlocked

@@ -51,6 +51,12 @@ class HealthTest(ClusterTest):
         second.stop()
         eventually("the others are ready without it",
                    lambda: get(first, "/readyz")[0] == get(replaced, "/readyz")[0] == 200)
+        eventually("the others lead both shards", lambda: sum(
+            node["leaders"] for node in cluster.json("node", "list")["nodes"]) == 2)
+        self.assertRegex(cluster.cli("node", "list"), rf"\n{second.name} .* 2 +0\n")
+        remedies = " ".join(health(cluster)["remedies"])
+        self.assertIn(f"node replace {second.name}", remedies)
+        self.assertNotIn("node remove", remedies)
         writer.finish(self)
 
     def test_the_nodes_of_a_lost_zone_are_removed_one_by_one(self):
