@@ -141,7 +141,6 @@ LoadCsvLayout DetectLoadCsvLayout(absl::string_view name, absl::string_view head
                       "table is a title")});
   }
   result.layout.delimiter = table.delimiter;
-  result.layout.may_escape_quotes = true;
   result.layout.preamble_bytes = static_cast<size_t>(table.begin - head.data());
   return result;
 }

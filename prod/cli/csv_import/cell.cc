@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "core/base/utf8.h"
@@ -24,6 +25,8 @@ namespace {
 constexpr size_t kExactDigits = 15;
 constexpr size_t kFloatDigitsMax = 17;
 constexpr size_t kExcerptBytes = 80;
+// Spreadsheets round a longer number, and give it an exponent, without being asked to.
+constexpr size_t kUnroundedDigitsMax = 11;
 
 bool AllDigits(absl::string_view text) {
   return !text.empty() && absl::c_all_of(text, absl::ascii_isdigit);
@@ -31,13 +34,18 @@ bool AllDigits(absl::string_view text) {
 
 absl::Status ParseInteger(absl::string_view text, v1::Value* value) {
   int64_t number = 0;
-  // Data frames write the integers of a column with gaps as 12.0.
-  if (absl::SimpleAtoi(text, &number) ||
-      (absl::ConsumeSuffix(&text, ".0") && absl::SimpleAtoi(text, &number))) {
-    value->set_int_value(number);
-    return absl::OkStatus();
+  bool valid = absl::SimpleAtoi(text, &number);
+  for (const char mark : {'.', ','}) {
+    if (valid) break;
+    const std::optional<WholeNumber> whole =
+        SplitWholeNumber(absl::StripAsciiWhitespace(text), mark);
+    valid = whole.has_value() && absl::SimpleAtoi(whole->digits, &number);
   }
-  return absl::DataLossError("expected an integer of at most 64 bits, written with digits only");
+  if (!valid) {
+    return absl::DataLossError("expected an integer of at most 64 bits, written with digits only");
+  }
+  value->set_int_value(number);
+  return absl::OkStatus();
 }
 
 // For example 1,234, which is either above a thousand or below two.
@@ -105,6 +113,44 @@ absl::string_view Mantissa(absl::string_view text) {
   return AllDigits(digits) && digits.size() <= 2 ? text.substr(0, mark) : text;
 }
 
+// `whole` is what precedes the decimal mark, and `rest` is what follows it, as in "25E+02".
+std::optional<std::string> WithoutExponent(absl::string_view whole, absl::string_view rest) {
+  const size_t mark = rest.find_first_of("eE");
+  size_t exponent = 0;
+  if (!absl::SimpleAtoi(rest.substr(mark + 1), &exponent) || exponent >= kUnroundedDigitsMax ||
+      absl::StripPrefix(whole, "-").size() != 1) {
+    return std::nullopt;
+  }
+  std::string fraction(rest.substr(0, mark));
+  if (!fraction.empty() && !AllDigits(fraction)) return std::nullopt;
+  if (fraction.find_first_not_of('0', exponent) != std::string::npos) return std::nullopt;
+  fraction.resize(exponent, '0');
+  return absl::StrCat(whole, fraction);
+}
+
+// Replaces a typographic minus sign, and removes the spaces between groups of three digits.
+std::string PlainNumber(absl::string_view text) {
+  std::string plain = absl::StrReplaceAll(absl::StripAsciiWhitespace(text),
+                                          {{"\u2212", "-"}, {"\u00a0", " "}, {"\u202f", " "}});
+  const size_t end = std::min(plain.find_first_of(".,"), plain.size());
+  for (size_t space = end; space > 4 && plain[space - 4] == ' ';) {
+    space -= 4;
+    if (!absl::ascii_isdigit(static_cast<unsigned char>(plain[space - 1]))) break;
+    plain.erase(space, 1);
+  }
+  return plain;
+}
+
+absl::Status ParseNumber(absl::string_view text, Type type, const CellOptions& options,
+                         v1::Value* value) {
+  const auto parse = [&](absl::string_view spelling) {
+    return type == Type::kInteger ? ParseInteger(spelling, value)
+                                  : ParseFloat(spelling, options, value);
+  };
+  absl::Status status = parse(text);
+  return status.ok() ? status : parse(PlainNumber(text));
+}
+
 Type NarrowestType(absl::string_view text, bool decimal_comma) {
   absl::string_view whole = absl::StripPrefix(text, "-");
   const size_t point = whole.find(decimal_comma ? ',' : '.');
@@ -133,6 +179,23 @@ std::string Excerpt(absl::string_view text) {
   return absl::StrCat(text.substr(0, size), size < text.size() ? "..." : "");
 }
 
+std::optional<WholeNumber> SplitWholeNumber(absl::string_view text, char mark) {
+  const size_t point = std::min({text.find(mark), text.find_first_of("eE"), text.size()});
+  const absl::string_view digits = text.substr(0, point);
+  const bool has_sign = absl::StartsWith(digits, "-") || absl::StartsWith(digits, "+");
+  if (!AllDigits(digits.substr(has_sign ? 1 : 0))) return std::nullopt;
+  if (point == text.size()) return WholeNumber{std::string(digits), 0};
+  const absl::string_view rest = text.substr(text[point] == mark ? point + 1 : point);
+  if (rest.find_first_of("eE") != rest.npos) {
+    std::optional<std::string> expanded = WithoutExponent(digits, rest);
+    if (!expanded.has_value()) return std::nullopt;
+    return WholeNumber{*std::move(expanded), WholeNumber::kWithExponent};
+  }
+  if (rest.empty() || rest.find_first_not_of('0') != rest.npos) return std::nullopt;
+  if (MayGroupThousands(text, mark)) return std::nullopt;
+  return WholeNumber{std::string(digits), rest.size()};
+}
+
 const char* TypeName(Type type) {
   constexpr const char* kNames[] = {"string",   "integer",   "float", "boolean",
                                     "date",     "localtime", "time",  "localdatetime",
@@ -142,8 +205,8 @@ const char* TypeName(Type type) {
 
 absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& options,
                        v1::Value* value) {
-  if (type == Type::kInteger) return ParseInteger(text, value);
-  if (type == Type::kFloat) return ParseFloat(text, options, value);
+  if (type == Type::kInteger || type == Type::kFloat)
+    return ParseNumber(text, type, options, value);
   if (type == Type::kBoolean) return ParseBoolean(text, value);
   if (type == Type::kList) {
     if (ParseJsonList(text, value->mutable_list_value())) return absl::OkStatus();

@@ -47,6 +47,17 @@ struct CellOptions {
 std::string Excerpt(absl::string_view text);
 const char* TypeName(Type type);
 
+// An integer as data frames and spreadsheets write it: 12, 12.0, 12.00 or 1.2E+01.
+struct WholeNumber {
+  static constexpr size_t kWithExponent = SIZE_MAX;
+
+  std::string digits;  // with the sign
+  size_t zeros = 0;    // after the decimal mark, or kWithExponent
+};
+// Unset for other text, for 12.000, whose mark may separate thousands, and for a number with an
+// exponent that is long enough for a spreadsheet to have rounded it.
+std::optional<WholeNumber> SplitWholeNumber(absl::string_view text, char mark = '.');
+
 // The message of an error continues "got 'TEXT', ".
 absl::Status ParseCell(absl::string_view text, Type type, const CellOptions& options,
                        v1::Value* value);

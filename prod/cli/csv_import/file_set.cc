@@ -263,6 +263,10 @@ absl::Status FileSet::CheckGroup(size_t index, terminal::Progress* progress) {
     ++rows;
     return absl::OkStatus();
   }));
+  for (const size_t column : group.converter->skipped_columns()) {
+    Note(group, *group.files.front(),
+         absl::StrCat("skipped column ", column, ", which has no name in the header"));
+  }
   const std::string types = group.converter->FixTypes();
   if (types.empty()) return absl::OkStatus();
   const std::string subject = group.apoc.has_value()
@@ -293,6 +297,11 @@ absl::StatusOr<Summary> FileSet::Check(terminal::Progress* progress) {
   summary_.fingerprint = fingerprint_;
   GRAPHDB_ASSIGN_OR_RETURN(const NodeNumbers::LateFault late, numbers_.Finish());
   if (late.fault != NodeNumbers::Fault::kNone) return Explain(late);
+  if (const uint64_t ends = numbers_.respelled_ends(); ends > 0) {
+    summary_.notes.push_back(
+        absl::StrCat("matched ", terminal::Counted(ends, "id"),
+                     " in relationships by value, as in 1.0 for 1, because no node has that text"));
+  }
   return summary_;
 }
 

@@ -179,6 +179,50 @@ TEST_F(FileSetTest, WhatIsLeftOutHasANote) {
                                           HasSubstr("skipped 1 repeated header on line 5")));
 }
 
+TEST_F(FileSetTest, AColumnWithoutANameIsSkippedWithANote) {
+  EXPECT_EQ(Read(",id,name\n0,1,Ann\n1,2,Bob\n", ",src,dst\n0,2,1\n"),
+            "1:{id: 1, name: 'Ann'} 2:{id: 2, name: 'Bob'} 2-R-1{}");
+  EXPECT_THAT(summary_.notes[0], HasSubstr("n.csv: skipped column 1, which has no name"));
+  EXPECT_EQ(Read(":ID,\"\",s,\n1,x,a,y\n2,,b\n"), "1:{s: 'a'} 2:{s: 'b'}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("column 2"), HasSubstr("column 4")));
+}
+
+TEST_F(FileSetTest, AnIntegerMayHaveZerosAfterItsPoint) {
+  const auto link = [this](const std::string& ids, const std::string& ends) {
+    const std::string read = Read(":ID\n" + ids, "src,dst\n" + ends);
+    return read.substr(read.find("2:{} ") == std::string::npos ? 0 : read.rfind(' ') + 1);
+  };
+  EXPECT_EQ(link("1\n2\n", "2,1.0\n"), "2-R-1{}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("matched 1 id in relationships by value")));
+  EXPECT_EQ(link("-1.0\n2.0\n", "2.00,-1\n"), "2-R-1{}");
+  EXPECT_EQ(link("1\n1.0\n", "1.0,1\n"), "2-R-1{}");
+  EXPECT_THAT(summary_.notes, ElementsAre());
+  EXPECT_THAT(link("1\n1.0\n", "1,1.00\n"), HasSubstr("'1.00', which fits the ids of several"));
+  for (const char* end : {"1.5", "1.000", "01.0", "3.0"}) {
+    EXPECT_THAT(link("1\n2\n", absl::StrCat("1,", end)), HasSubstr("but no node")) << end;
+  }
+  EXPECT_EQ(Read("a:ID,b:ID\nx,1\n", ":START_ID,:START_ID,:END_ID\nx,1.0,x1\n"),
+            "1:{a: 'x', b: '1'} 1-R-1{}");
+  EXPECT_EQ(Read("a:int;b:int;c:long\n1.0;-2,00;9007199254740993.00\n"),
+            "1:{a: 1, b: -2, c: 9007199254740993}");
+}
+
+TEST_F(FileSetTest, ADeclaredNumberMayHaveAnyUnambiguousSpelling) {
+  EXPECT_EQ(
+      Read("a:int;b:int;c:int;d:int;e:float\n1.0E7;-2.001E+03;\u22125;1 234 567;1\u00a0234,5\n"),
+      "1:{a: 10000000, b: -2001, c: -5, d: 1234567, e: 1234.5}");
+  EXPECT_EQ(Read(":ID\n1\n20\n", "src,dst\n2E+01,1E+00\n"), "1:{} 2:{} 2-R-1{}");
+  for (const char* text : {"1.25E1", "1E-1", "1E11", "1E", "12 34", "1 2 345", "- 123"}) {
+    EXPECT_THAT(Read(absl::StrCat("n:int\n", text)), HasSubstr("expected an integer")) << text;
+  }
+  EXPECT_THAT(Read("n:float\nn/a\n"), HasSubstr("pass --null 'n/a'"));
+}
+
+TEST_F(FileSetTest, ABackslashEscapesOnlyIfTheFileNeedsIt) {
+  EXPECT_EQ(Read(":ID,s\n1,\"a \\\"b\\\", c\"\n"), R"(1:{s: 'a "b", c'})");
+  EXPECT_EQ(Read(":ID,s\n1,\"C:\\\"\n"), R"(1:{s: 'C:\\'})");
+}
+
 TEST_F(FileSetTest, ARowOfTotalsIsImportedWithANote) {
   EXPECT_EQ(Read("k:ID,n:int\na,1\nTotal,1\n"), "1:{k: 'a', n: 1} 2:{k: 'Total', n: 1}");
   EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("the last row begins with 'Total'")));
@@ -274,7 +318,9 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
       {":ID,s\n,x\n", "expected the node's id"},
       {"a,b\n1\n", "line 2, column 2 (b): the row ends after '1'"},
       {"a,b\n1,2,3\n", "line 2, column 3: got '3', but the header has 2 columns"},
-      {",b\n1,2\n", "the header has no name there"},
+      {"Title,\n1,2\n", "remove any lines above the header"},
+      {"n:int\n1.5\n", "expected an integer"},
+      {"n:int\n1.000\n", "expected an integer"},
       {"a,b\n1,\"x\n2,y\n",
        "line 2, column 2: the value that begins with 'x\n2,y\n' has no closing"},
       {"a,b\n1,\"x\n2,\"y\"\n", "continues after its closing quotation mark"},

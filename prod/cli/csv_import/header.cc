@@ -265,7 +265,11 @@ absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOpti
     if (!annotated.ok()) return InColumn(i, columns[i], annotated.status());
     plain = plain && !*annotated;
   }
-  while (columns.size() > 1 && columns.back().role == Role::kUnnamed) columns.pop_back();
+  // A single name above wider rows is more likely a title, so their other values are an error.
+  const auto named = [](const Column& column) { return column.role != Role::kUnnamed; };
+  while (absl::c_count_if(columns, named) <= 1 && columns.size() > 1 && !named(columns.back())) {
+    columns.pop_back();
+  }
   CompleteHeader(options, plain, &columns);
   GRAPHDB_RETURN_IF_ERROR(CheckColumns(columns, options));
   return columns;

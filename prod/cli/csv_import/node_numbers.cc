@@ -1,7 +1,6 @@
 #include "prod/cli/csv_import/node_numbers.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,9 +14,13 @@ namespace graphdb::cli::csv {
 namespace {
 
 constexpr uint32_t kSeveralNodes = UINT32_MAX;
+// An id with more zeros after its point is only text.
+constexpr size_t kIdZerosMax = 18;
 // A key of the sorter is the hash, the use and the position.
 constexpr size_t kIdHashBytes = 12;
 constexpr size_t kIdKeyBytes = kIdHashBytes + 1 + sizeof(uint64_t);
+// The key of a resolved end is its position, the use, the fault and the node.
+constexpr size_t kEndKeyBytes = sizeof(uint64_t) + 2 + sizeof(uint32_t);
 
 // The nodes that one text stands for.
 struct Candidates {
@@ -34,14 +37,24 @@ struct Candidates {
   std::optional<uint32_t> joined;
 };
 
-// Nodes are read before ends.
-void KeepFirst(const NodeNumbers::LateFault& found, NodeNumbers::LateFault* first) {
-  const auto order = [](const NodeNumbers::LateFault& one) {
-    return std::tuple(one.fault == NodeNumbers::Fault::kNone,
-                      one.fault != NodeNumbers::Fault::kTaken, one.position);
-  };
-  if (order(found) < order(*first)) *first = found;
-}
+// Chooses the node of one end among what its spellings have found. The written one comes first.
+class EndChoice {
+ public:
+  void Add(bool written, NodeNumbers::Fault fault, uint32_t number) {
+    if (settled_ || fault == NodeNumbers::Fault::kMissing) return;
+    settled_ = written;
+    fault_ = fault_ == NodeNumbers::Fault::kMissing ? fault : NodeNumbers::Fault::kAmbiguous;
+    number_ = number;
+  }
+  bool settled() const { return settled_; }
+  NodeNumbers::Fault fault() const { return fault_; }
+  uint32_t number() const { return number_; }
+
+ private:
+  bool settled_ = false;  // by the written spelling
+  NodeNumbers::Fault fault_ = NodeNumbers::Fault::kMissing;
+  uint32_t number_ = 0;
+};
 
 // Parsing and printing such a text would not change it.
 bool IsPlainNumber(absl::string_view text) {
@@ -76,7 +89,32 @@ NodeNumbers::Entry NodeNumbers::EntryOf(const Space& space, Id id, uint32_t numb
   return {hash.high, static_cast<uint32_t>(hash.low), number};
 }
 
+std::vector<NodeNumbers::Entry> NodeNumbers::Respellings(const Space& space, Id id) const {
+  std::vector<Entry> entries;
+  if (space.integers) return entries;
+  for (const size_t zeros : zeros_) {
+    const auto differs = [zeros](absl::string_view part) {
+      const std::optional<WholeNumber> whole = SplitWholeNumber(part);
+      return whole.has_value() && whole->zeros != zeros;
+    };
+    if (std::none_of(id.begin(), id.end(), differs)) continue;
+    std::vector<std::string> texts;
+    for (const absl::string_view part : id) {
+      const std::optional<WholeNumber> whole = SplitWholeNumber(part);
+      texts.emplace_back(whole.has_value() ? absl::string_view(whole->digits) : part);
+      if (whole.has_value() && zeros > 0) texts.back().append(".").append(zeros, '0');
+    }
+    entries.push_back(
+        EntryOf(space, std::vector<absl::string_view>(texts.begin(), texts.end()), 0));
+  }
+  return entries;
+}
+
 NodeNumbers::Fault NodeNumbers::AddNode(const Space& space, Id id, uint32_t number) {
+  for (const absl::string_view part : id) {
+    const std::optional<WholeNumber> whole = SplitWholeNumber(part);
+    if (whole.has_value() && whole->zeros <= kIdZerosMax) zeros_.insert(whole->zeros);
+  }
   if (sorter_ == nullptr && ids_.size() + concatenations_.size() >= in_memory_max_) Spill();
   const Entry exact = EntryOf(space, id, number);
   if (sorter_ != nullptr) {
@@ -100,15 +138,27 @@ NodeNumbers::Fault NodeNumbers::AddEnd(const Space& space, Id id) {
   const uint64_t position = ends_++;
   if (sorter_ != nullptr) {
     AddToSorter(wanted, Use::kEnd, position);
+    for (const Entry& other : Respellings(space, id)) {
+      AddToSorter(other, Use::kRespelledEnd, position);
+    }
     return Fault::kNone;
   }
-  const auto find = [&wanted](const Table& table) {
-    const auto found = table.find(wanted);
-    return found == table.end() ? std::nullopt : std::optional(found->number);
+  EndChoice choice;
+  const auto offer = [&](bool written, const Entry& entry) {
+    const auto find = [&entry](const Table& table) {
+      const auto found = table.find(entry);
+      return found == table.end() ? std::nullopt : std::optional(found->number);
+    };
+    const Candidates nodes{find(ids_), find(concatenations_)};
+    choice.Add(written, nodes.fault(), nodes.number());
   };
-  const Candidates nodes{find(ids_), find(concatenations_)};
-  AppendEnd(nodes.number());
-  return nodes.fault();
+  offer(true, wanted);
+  if (!choice.settled()) {
+    for (const Entry& other : Respellings(space, id)) offer(false, other);
+    ++respelled_ends_;
+  }
+  AppendEnd(choice.number());
+  return choice.fault();
 }
 
 void NodeNumbers::Spill() {
@@ -152,20 +202,43 @@ absl::StatusOr<NodeNumbers::LateFault> NodeNumbers::Join(env::Sorter* resolved) 
     const auto use = static_cast<Use>(key[kIdHashBytes]);
     const uint64_t position = LoadBig64(key.data() + kIdHashBytes + 1);
     if (use == Use::kId) {
-      if (nodes.exact.has_value()) KeepFirst({Fault::kTaken, position}, &first);
+      const bool earliest = first.fault == Fault::kNone || position < first.position;
+      if (nodes.exact.has_value() && earliest) first = {Fault::kTaken, position};
       nodes.exact = static_cast<uint32_t>(position);
     } else if (use == Use::kConcatenation) {
       nodes.joined = nodes.joined.has_value() ? kSeveralNodes : static_cast<uint32_t>(position);
-    } else {
-      KeepFirst({nodes.fault(), position}, &first);
+    } else if (nodes.fault() != Fault::kMissing) {
       key_.clear();
       PutBig64(&key_, position);
+      key_.push_back(static_cast<char>(use));
+      key_.push_back(static_cast<char>(nodes.fault()));
       PutFixed32(&key_, nodes.number());
       GRAPHDB_RETURN_IF_ERROR(resolved->Add(key_, ""));
     }
     GRAPHDB_RETURN_IF_ERROR(sorter_->Next());
   }
   return first;
+}
+
+absl::StatusOr<NodeNumbers::LateFault> NodeNumbers::ChooseEnds(env::Sorter* resolved) {
+  GRAPHDB_RETURN_IF_ERROR(resolved->Finish());
+  for (uint64_t position = 0; position < ends_; ++position) {
+    EndChoice choice;
+    while (resolved->Valid()) {
+      const absl::string_view key = resolved->key();
+      if (key.size() != kEndKeyBytes) return DamagedIds();
+      if (LoadBig64(key.data()) != position) break;
+      const char* const found = key.data() + sizeof(position);
+      choice.Add(static_cast<Use>(found[0]) == Use::kEnd, static_cast<Fault>(found[1]),
+                 LoadFixed32(found + 2));
+      GRAPHDB_RETURN_IF_ERROR(resolved->Next());
+    }
+    if (choice.fault() != Fault::kNone) return LateFault{choice.fault(), position};
+    if (!choice.settled()) ++respelled_ends_;
+    AppendEnd(choice.number());
+  }
+  GRAPHDB_RETURN_IF_ERROR(status_);
+  return LateFault();
 }
 
 absl::StatusOr<NodeNumbers::LateFault> NodeNumbers::Finish() {
@@ -176,19 +249,7 @@ absl::StatusOr<NodeNumbers::LateFault> NodeNumbers::Finish() {
   const std::unique_ptr<env::Sorter> resolved = NewScratchSorter();
   GRAPHDB_ASSIGN_OR_RETURN(const LateFault first, Join(resolved.get()));
   if (first.fault != Fault::kNone) return first;
-  GRAPHDB_RETURN_IF_ERROR(resolved->Finish());
-  for (uint64_t wanted = 0; wanted < ends_; ++wanted) {
-    ByteReader entry(resolved->Valid() ? resolved->key() : "");
-    uint64_t position = 0;
-    uint32_t number = 0;
-    if (!entry.Big64(&position) || position != wanted || !entry.Fixed32(&number)) {
-      return DamagedIds();
-    }
-    AppendEnd(number);
-    GRAPHDB_RETURN_IF_ERROR(resolved->Next());
-  }
-  GRAPHDB_RETURN_IF_ERROR(status_);
-  return first;
+  return ChooseEnds(resolved.get());
 }
 
 absl::StatusOr<std::vector<uint32_t>> NodeNumbers::Ends(uint64_t first, size_t count) {

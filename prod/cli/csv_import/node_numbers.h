@@ -7,6 +7,9 @@
 // An id of several parts is found by those parts, and also by their concatenation, as in
 // neo4j-admin. Its node takes twice the space.
 //
+// An end that no node has as it is written also finds the same integers with another number of
+// zeros after a decimal point, as 1.0 finds 1. The ids 1 and 1.0 remain distinct.
+//
 // If the table outgrows its budget, ids and ends go into a sorter instead, where each end follows
 // its id. Finish then resolves them, and only Finish reports faults.
 //
@@ -17,6 +20,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,7 +48,7 @@ class NodeNumbers {
     kNone,
     kTaken,      // an earlier node has the id
     kMissing,    // no node has it
-    kAmbiguous,  // it is the concatenation of more than one id
+    kAmbiguous,  // it is the concatenation or the value of more than one id
   };
   struct LateFault {
     Fault fault = Fault::kNone;
@@ -62,6 +66,8 @@ class NodeNumbers {
   Fault AddEnd(const Space& space, Id id);
   // The first error of a temporary file. The object is useless after one.
   const absl::Status& status() const { return status_; }
+  // The ends that were found in another spelling. Requires Finish.
+  uint64_t respelled_ends() const { return respelled_ends_; }
 
   // Ends the input, and returns the first fault that has not been reported.
   absl::StatusOr<LateFault> Finish();
@@ -81,13 +87,16 @@ class NodeNumbers {
   };
   using Table = absl::flat_hash_set<Entry, EntryHash>;
   // In the sorter, the entries of one hash are in this order.
-  enum class Use : uint8_t { kId, kConcatenation, kEnd };
+  enum class Use : uint8_t { kId, kConcatenation, kEnd, kRespelledEnd };
 
   static Entry EntryOf(const Space& space, Id id, uint32_t number);
+  // The other spellings of an end that a node may have.
+  std::vector<Entry> Respellings(const Space& space, Id id) const;
   void Spill();
   void AddToSorter(const Entry& entry, Use use, uint64_t position);
-  // Adds the position and the node of each end to `resolved`.
+  // Adds to `resolved` what each spelling of an end has found, and returns the first duplicate id.
   absl::StatusOr<LateFault> Join(env::Sorter* resolved);
+  absl::StatusOr<LateFault> ChooseEnds(env::Sorter* resolved);
   void AppendEnd(uint32_t number);
 
   const size_t in_memory_max_;
@@ -96,7 +105,9 @@ class NodeNumbers {
   Table concatenations_;  // of the ids of several parts
   std::unique_ptr<env::Sorter> sorter_;
   std::string key_;
+  std::set<size_t> zeros_;  // how many follow the point in the integers among the nodes' ids
   uint64_t ends_ = 0;
+  uint64_t respelled_ends_ = 0;
   // The node of each end, in four bytes: the first ones in the file, and the rest in memory.
   prod::TempScratchFile file_;
   uint64_t file_bytes_ = 0;

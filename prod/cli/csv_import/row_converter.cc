@@ -1,5 +1,6 @@
 #include "prod/cli/csv_import/row_converter.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -19,6 +20,15 @@ namespace {
 constexpr size_t kGrowthMax = 8;
 
 bool IsBlank(absl::string_view text) { return absl::StripAsciiWhitespace(text).empty(); }
+
+// For the texts with which R, MySQL, Python and spreadsheets write a missing value.
+std::string NullAdvice(absl::string_view text) {
+  for (const char* usual : {"NA", "n/a", "#N/A", "null", "none", "nan", "\\N", "-"}) {
+    if (!absl::EqualsIgnoreCase(text, usual)) continue;
+    return absl::StrCat("; if it stands for no value, pass --null '", text, "'");
+  }
+  return "";
+}
 
 std::string SpaceText(const std::string& space) {
   return space.empty() ? "" : absl::StrCat(" in the id space '", space, "'");
@@ -45,6 +55,7 @@ RowConverter::RowConverter(Kind kind, std::vector<std::string> names, std::vecto
   for (size_t i = 0; i < columns_.size(); ++i) {
     options_[i].defaults = columns_[i].defaults;
     if (IdColumns* const id = IdColumnsOf(columns_[i].role)) id->indexes.push_back(i);
+    if (columns_[i].role != Role::kUnnamed) width_min_ = i + 1;
     if (columns_[i].property.empty()) continue;
     stored_.push_back(i);
     names_bytes_ += columns_[i].property.size() + kGrowthMax;
@@ -100,11 +111,11 @@ absl::Status RowConverter::Error(const Row& row, const IdColumns& id,
 }
 
 absl::Status RowConverter::CheckWidth(const Row& row) const {
-  if (row.size() < columns_.size()) {
-    return absl::DataLossError(absl::StrCat(
-        ", column ", row.size() + 1, " (", Excerpt(columns_[row.size()].title),
-        "): the row ends after '", Excerpt(row[row.size() - 1]), "'; it has ",
-        terminal::Counted(row.size(), "value"), " and the header has ", columns_.size()));
+  if (row.size() < width_min_) {
+    return absl::DataLossError(
+        absl::StrCat(", column ", row.size() + 1, " (", Excerpt(columns_[row.size()].title),
+                     "): the row ends after '", Excerpt(row[row.size() - 1]), "'; it has ",
+                     terminal::Counted(row.size(), "value"), " and the header has ", width_min_));
   }
   for (size_t i = columns_.size(); i < row.size(); ++i) {
     if (IsBlank(row[i])) continue;
@@ -141,7 +152,8 @@ absl::Status RowConverter::IdError(const Row& row, NodeNumbers::Fault fault, boo
   const IdColumns& id = at_end ? end_ : start_;
   if (fault == NodeNumbers::Fault::kAmbiguous) {
     return Error(row, id,
-                 "which fits the ids of several nodes; give each part of the id its own column");
+                 "which fits the ids of several nodes; write it as the node has it, and give each "
+                 "part of the id its own column");
   }
   return Error(row, id,
                absl::StrCat("but no node", SpaceText(columns_[id.indexes.front()].id_space),
@@ -185,7 +197,8 @@ absl::Status RowConverter::ParseValue(const Row& row, size_t index, v1::Value* v
   const auto parse = column.array && !json ? ParseArrayCell : ParseCell;
   const absl::Status status =
       parse(row[index], json ? Type::kList : column.type, options_[index], value);
-  return status.ok() ? status : Error(row, index, status.message());
+  if (status.ok()) return status;
+  return Error(row, index, absl::StrCat(status.message(), NullAdvice(row[index])));
 }
 
 absl::Status RowConverter::CheckSize(const Row& row) const {
@@ -209,11 +222,7 @@ absl::Status RowConverter::CheckCell(const Row& row, size_t index) {
   }
   if (column.role == Role::kLabel) return AddLabels(row, index, nullptr);
   if (column.role == Role::kType) return SetType(row, index, nullptr);
-  if (column.role == Role::kUnnamed && !IsBlank(text)) {
-    return Error(row, index,
-                 "but the header has no name there; name the column, call it :IGNORE, or remove "
-                 "any lines above the header");
-  }
+  if (column.role == Role::kUnnamed && !IsBlank(text)) skipped_columns_.insert(index + 1);
   if (column.role == Role::kOfOtherKind && !IsBlank(text)) {
     return Error(row, index,
                  kind_ == Kind::kNodes
@@ -230,7 +239,8 @@ absl::Status RowConverter::CheckCell(const Row& row, size_t index) {
 
 absl::Status RowConverter::Check(const Row& row, uint32_t number) {
   GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
-  for (size_t i = 0; i < columns_.size(); ++i) GRAPHDB_RETURN_IF_ERROR(CheckCell(row, i));
+  const size_t width = std::min(row.size(), columns_.size());
+  for (size_t i = 0; i < width; ++i) GRAPHDB_RETURN_IF_ERROR(CheckCell(row, i));
   GRAPHDB_RETURN_IF_ERROR(AddIds(row, number));
   return CheckSize(row);
 }

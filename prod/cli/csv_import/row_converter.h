@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,8 @@ class RowConverter {
   // Ends the first pass. Returns the inferred types, for example "age: integer", or "" if the
   // header declares them.
   std::string FixTypes();
+  // The columns without a name in which a row has had a value, numbered from 1.
+  const std::set<size_t>& skipped_columns() const { return skipped_columns_; }
   absl::Status Convert(const Row& row, const RowIds& ids, v1::ElementOp* op) const;
   // The error for a fault of the row's id, or of the id of its start or end.
   absl::Status IdError(const Row& row, NodeNumbers::Fault fault, bool at_end = false) const;
@@ -75,6 +78,8 @@ class RowConverter {
   IdColumns start_;
   IdColumns end_;
   size_t names_bytes_ = 0;
+  size_t width_min_ = 1;  // of a row, which may omit the unnamed columns at its end
+  std::set<size_t> skipped_columns_;
 };
 
 }  // namespace graphdb::cli::csv

@@ -21,8 +21,6 @@ struct Layout {
   bool single_column = false;
   // Another delimiter was chosen although the header also has a comma.
   bool comma_overruled = false;
-  // A backslash escapes quotation marks if the file cannot be read otherwise; see RowReader.
-  bool may_escape_quotes = false;
 };
 
 // The layout of a file for `import`. `head` is the beginning of the file. `delimiter` is the user's

@@ -49,7 +49,7 @@ absl::StatusOr<absl::string_view> RowReader::ReadHead() {
 
 void RowReader::Start(const Layout& layout) {
   Configure(layout);
-  if (layout.may_escape_quotes && HeadNeedsEscapes(layout)) escapes_ = Escapes::kOn;
+  if (HeadNeedsEscapes(layout)) escapes_ = Escapes::kOn;
 }
 
 bool RowReader::HeadNeedsEscapes(const Layout& layout) const {
@@ -65,7 +65,6 @@ bool RowReader::HeadNeedsEscapes(const Layout& layout) const {
 }
 
 void RowReader::Configure(const Layout& layout) {
-  if (layout.may_escape_quotes) escapes_ = Escapes::kIfNeeded;
   csv_set_delim(&parser_, static_cast<unsigned char>(layout.delimiter));
   if (layout.padded) {
     csv_set_space_func(&parser_, [](unsigned char c) { return c == ' ' ? 1 : 0; });

@@ -3,9 +3,9 @@
 // Quoting is that of RFC 4180, except that a quotation mark within an unquoted value is text. Empty
 // lines are skipped. Errors name the file and the line.
 //
-// With Layout::may_escape_quotes, a row that has \" and breaks these rules is read again with
-// escapes: within a quoted value, \" is a quotation mark and \\ is a backslash. This applies to all
-// later rows, and to the earlier ones too if the row lies in the head of the file.
+// A row that has \" and breaks these rules is read again with escapes: within a quoted value, \" is
+// a quotation mark and \\ is a backslash. This applies to all later rows, and to the earlier ones
+// too if the row lies in the head of the file.
 //
 // Not synchronised.
 #pragma once
@@ -96,8 +96,8 @@ class RowReader {
   bool row_ready_ = false;
   Row row_;
 
-  enum class Escapes : uint8_t { kNever, kIfNeeded, kOn };
-  Escapes escapes_ = Escapes::kNever;
+  enum class Escapes : uint8_t { kIfNeeded, kOn };
+  Escapes escapes_ = Escapes::kIfNeeded;
   bool after_backslash_ = false;
   bool malformed_ = false;  // the last error is one of the text, not of input_
   bool head_only_ = false;  // it reads nothing from input_
