@@ -171,6 +171,10 @@ bool Applier::RefusesWrites(Timestamp start_ts) {
     return true;
   }
   if (BlocksWrites(state_.import()) && !GRAPHDB_MUTANT("rule-M1.import-blocks-writes")) {
+    if (state_.import().yields()) {
+      Refuse(v1::VERDICT_CONFLICT, "a bulk load has to be removed first");
+      return true;
+    }
     Refuse(v1::VERDICT_READ_ONLY,
            "writes are disabled until the running import ends; if it was interrupted, run it "
            "again or run `graphdb-cli import --abort`");

@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/hold_table.h"
 #include "core/shard/validation.h"
 #include "core/storage/mvcc.h"
@@ -47,6 +48,8 @@ absl::StatusOr<bool> ImportTarget::SetStep(const v1::SetImportStep& step) {
   if (migrates && step.step() != v1::IMPORT_END) return false;
   import->set_token(step.token());
   import->set_step(step.step());
+  import->set_yields(step.yields() && BlocksWrites(*import) &&
+                     state_->cluster_version() >= kYieldingLoadClusterVersion);
   if (step.step() == v1::IMPORT_COPY) {
     import->set_copying(true);
     import->set_visible_through(step.visible_through());

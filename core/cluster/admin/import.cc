@@ -15,6 +15,8 @@
 #include "core/cluster/admin/import_inspect.h"
 #include "core/cluster/admin/import_rules.h"
 #include "core/cluster/admin/import_sorted.h"
+#include "core/cluster/admin/import_steps.h"
+#include "core/cluster/admin/import_yield.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/stats.h"
 #include "core/cluster/control/copy_state.h"
@@ -31,76 +33,26 @@
 namespace graphdb::cluster::admin {
 namespace {
 
-using State = Task<absl::StatusOr<v1::CopyState>>;
+using import_steps::BeginAbort;
+using import_steps::ContendedError;
+using import_steps::End;
+using import_steps::FinishAbort;
+using import_steps::IsAborting;
+using import_steps::kStepsMax;
+using import_steps::Load;
+using import_steps::SendStep;
+using import_steps::State;
+using import_steps::StepOf;
+using import_steps::Store;
+using import_steps::TakeOver;
+using import_steps::Undo;
 using Progress = Task<absl::StatusOr<v1::ImportProgress>>;
 
-// Phase changes of one request, including those that lost to another request.
-constexpr int kStepsMax = 32;
 // Leaves the oracle room above any imported timestamp.
 constexpr uint64_t kTimestampMax = uint64_t{1} << 62;
 constexpr size_t kRowsNameBytesMax = 1024;                     // import.name_bytes_max
 constexpr Duration kEarlierBatchWait = Duration::Seconds(10);  // import.earlier_batch_wait
 constexpr Duration kEarlierBatchPoll = Duration::Milliseconds(10);
-
-absl::Status ContendedError() {
-  return absl::AbortedError("other requests keep changing the state of the import");
-}
-
-State Load(const control::Context& context) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
-  co_return meta.copy();
-}
-
-// Replaces the state that `next` was derived from. Returns the stored state, which is another
-// request's if that one came first.
-State Store(const control::Context& context, v1::CopyState next) {
-  next.set_revision(next.revision() + 1);
-  v1::MetaRequest request;
-  *request.mutable_put_copy()->mutable_state() = std::move(next);
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaResponse response,
-                              co_await context.router.AskMeta(std::move(request)));
-  co_return response.state().copy();
-}
-
-v1::ShardControl StepOf(const v1::CopyState& copy, v1::ImportStep step) {
-  v1::ShardControl control;
-  v1::SetImportStep* const set = control.mutable_import_step();
-  set->set_token(copy.token());
-  set->set_step(step);
-  set->set_visible_through(copy.through());
-  set->set_clear(copy.clear());
-  set->set_unreadable(copy.unreadable());
-  set->set_floor(copy.floor());
-  return control;
-}
-
-Task<absl::Status> SendStep(const control::Context& context, v1::CopyState copy,
-                            v1::ImportStep step) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                              co_await control::ControlAll(context, StepOf(copy, step)));
-  co_return control::AnyRefused(replies) ? ImportReplacedError() : absl::OkStatus();
-}
-
-State End(const control::Context& context, v1::CopyState copy) {
-  // The shards still refuse clients, so the new graph is never served without its constraints.
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await AdoptImportedIndexes(context, copy));
-  const absl::Status sent = co_await SendStep(context, copy, v1::IMPORT_END);
-  // A shard has a later token only if another request has ended this import.
-  if (!sent.ok() && sent != ImportReplacedError()) co_return sent;
-  if (copy.has_next_indexes() && !copy.aborted()) *copy.mutable_indexes() = copy.next_indexes();
-  copy.clear_next_indexes();
-  copy.clear_rows_name();
-  copy.set_phase(v1::COPY_IDLE);
-  co_return co_await Store(context, std::move(copy));
-}
-
-State TakeOver(const control::Context& context, v1::CopyState copy, uint64_t run) {
-  copy.set_token(copy.revision() + 1);
-  copy.set_run(run);
-  copy.set_phase(v1::COPY_BLOCKING);
-  copy.clear_aborted();
-  return Store(context, std::move(copy));
-}
 
 v1::ImportProgress ProgressOf(const v1::CopyState& copy, bool done) {
   v1::ImportProgress progress;
@@ -190,7 +142,8 @@ State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
   }
   if (*plan == ImportPlan::kReplace) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp now, co_await job->context.router.GetTimestamp());
-    copy.set_floor(now.value());
+    // A load of rows removes no graph, so a transaction that is open can still make it yield.
+    if (!copy.yields()) copy.set_floor(now.value());
     if (IsOfRows(file)) file.set_to_timestamp(now.value());
   }
   co_return co_await Store(job->context, Accept(std::move(copy), *plan, target, file));
@@ -250,54 +203,6 @@ absl::Status CheckBegin(const v1::ImportBegin& file) {
   return valid.ok() ? valid : absl::InvalidArgumentError(valid.message());
 }
 
-// Removes what unfinished imports have written, and decides that the earlier copy stays.
-State Undo(control::JobRef job, v1::CopyState copy) {
-  const control::Context& context = job->context;
-  // If some shards have removed their graph, all have to.
-  const v1::ImportStep step = copy.clear() ? v1::IMPORT_COPY : v1::IMPORT_BLOCK;
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, step));
-  for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
-    control::ShardControls undo(1);
-    undo[0].first = ShardId(shard);
-    v1::UndoImport* const page = undo[0].second.mutable_undo_import();
-    page->set_token(copy.token());
-    page->set_entries_max(context.options.tuning.collect_entries_max);
-    do {
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
-                                  co_await control::Control(context, undo));
-      if (control::AnyRefused(replies)) co_return ImportReplacedError();
-      page->set_after_key(replies[0].undo_after());
-    } while (!page->after_key().empty());
-  }
-  if (copy.through() == 0) {
-    copy.clear_source();
-    copy.clear_source_history();
-  }
-  copy.clear_partial_through();
-  copy.clear_records_done();
-  copy.clear_sorted();
-  copy.clear_versions_done();
-  copy.clear_clear();
-  copy.clear_unreadable();
-  copy.set_aborted(true);
-  copy.set_phase(v1::COPY_ENDING);
-  co_return co_await Store(context, std::move(copy));
-}
-
-bool IsAborting(const v1::CopyState& copy) {
-  return copy.phase() == v1::COPY_BLOCKING && control::IsPartial(copy) &&
-         copy.snapshot_id().empty();
-}
-
-// An interrupted abort can leave parts of a relationship without its out edge, where no import
-// finds them. This uses the abort's token, so a late page cannot remove what is imported next.
-State FinishAbort(control::JobRef job, v1::CopyState copy) {
-  absl::StatusOr<v1::CopyState> undone = co_await Undo(job, std::move(copy));
-  if (undone.status() != ImportReplacedError()) co_return undone;
-  co_return co_await Load(job->context);
-}
-
 Progress Begin(control::JobRef job) {
   const control::Context& context = job->context;
   const uint64_t run = job->request.import().run();
@@ -312,13 +217,14 @@ Progress Begin(control::JobRef job) {
     const uint32_t needed = schema::VersionFor(schema::FromProto(file.indexes()));
     GRAPHDB_CO_RETURN_IF_ERROR((co_await schema::AwaitIndexVersion(context, needed)).status());
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
-  if (file.can_sort() && context.options.tuning.sends_runs && copy.revision() == 0) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        const v1::MetaStateView meta,
-        co_await control::AwaitRisingVersion(context, shard::kSortedImportClusterVersion));
-    copy = meta.copy();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+  if (file.can_sort() && context.options.tuning.sends_runs && meta.copy().revision() == 0) {
+    const uint32_t wanted =
+        file.yields() ? shard::kYieldingLoadClusterVersion : shard::kSortedImportClusterVersion;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await control::AwaitRisingVersion(context, wanted));
   }
+  const bool yields = file.yields() && meta.cluster_version() >= shard::kYieldingLoadClusterVersion;
+  v1::CopyState copy = meta.copy();
   bool took_over = false;
   absl::Status refusal;
   for (int step = 0; step < kStepsMax; ++step) {
@@ -337,6 +243,8 @@ Progress Begin(control::JobRef job) {
       if (plan == ImportPlan::kNothing && idle) co_return ProgressOf(copy, true);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
       copy.set_rows_name(file.rows_name());
+      copy.set_yields(yields);
+      if (copy.yielded_run() == run) copy.clear_yielded_run();
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
       took_over = copy.run() == run;
     } else if (copy.phase() == v1::COPY_BLOCKING) {
@@ -489,12 +397,7 @@ Progress Abort(control::JobRef job) {
       if (took_over) co_return ImportReplacedError();
       const uint64_t only = job->request.import().abort_run();
       if (only != 0 && only != copy.run()) co_return ProgressOf(copy, false);
-      // A sorted import has begun with an empty graph, which is quicker to return to.
-      if (copy.sorted()) copy.set_clear(true);
-      // Once pages are removed, a repeated import cannot skip any record.
-      copy.clear_records_done();
-      copy.clear_snapshot_id();  // see IsAborting
-      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await TakeOver(context, copy, run));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await BeginAbort(context, copy, run));
       took_over = copy.run() == run;
     } else {
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Undo(job, copy));
@@ -506,6 +409,7 @@ Progress Abort(control::JobRef job) {
 Progress Inspect(control::JobRef job) {
   // The leader of the meta group would do this a little later.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await EndDecidedImport(job->context));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await FinishYielding(job->context));
   v1::ImportProgress progress;
   GRAPHDB_CO_ASSIGN_OR_RETURN(*progress.mutable_target(), co_await DescribeLoadTarget(job));
   co_return progress;
@@ -520,10 +424,12 @@ absl::Status UnifyBegin(v1::ImportRequest* request) {
     begin.set_rows_name(rows.rows_name());
     begin.set_snapshot_id(rows.snapshot_id());
     begin.set_can_sort(true);
+    begin.set_yields(rows.yields());
     *begin.mutable_indexes() = rows.indexes();
   } else if (request->has_begin() || request->has_begin_with_indexes()) {
     begin = request->has_begin() ? request->begin() : request->begin_with_indexes();
     begin.clear_rows_name();
+    begin.clear_yields();
     if (begin.delta()) begin.clear_can_sort();
   } else {
     return absl::OkStatus();

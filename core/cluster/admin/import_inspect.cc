@@ -50,7 +50,9 @@ Task<absl::StatusOr<v1::LoadTarget>> DescribeLoadTarget(control::JobRef job) {
     if (!graph::IsConstraint(index.definition())) continue;
     *described.mutable_constraints()->add_indexes() = index.definition();
   }
+  described.set_yielded_run(meta.copy().yielded_run());
   if (meta.copy().phase() != v1::COPY_IDLE) {
+    described.set_yields(meta.copy().yields());
     described.set_obstacle(kOtherImportObstacle);
     described.set_run(meta.copy().run());
     described.set_rows_name(meta.copy().rows_name());

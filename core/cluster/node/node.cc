@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/admin.h"
+#include "core/cluster/admin/import_yield.h"
 #include "core/cluster/admin/rebuild.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/members/membership.h"
@@ -205,6 +206,7 @@ class Node::Impl final : public PeerHandler,
 Node::Impl::Impl(NodeOptions options, env::Env& env)
     : options_(std::move(options)), guarded_(env), env_(guarded_.get()) {
   gateway_.Attach(admin_.context(), &schema::MakeCommands);
+  transactions().SetMakeWay(admin::MakeWayForWrites(admin_.context()));
 }
 
 // ---- start -----------------------------------------------------------------

@@ -79,6 +79,9 @@ bool Satisfies(const v1::IndexDefinition& rival, const v1::IndexDefinition& want
 absl::Status AcceptsWrites(const control::ControlReplies& replies) {
   for (const v1::ShardControlReply& shard : replies) {
     if (!shard::ServesClients(shard.live().role().mode())) return txn::MovedError();
+    if (shard.import().yields()) {
+      return absl::UnavailableError("a bulk load has to be removed first; try again");
+    }
     if (shard::BlocksWrites(shard.import())) {
       return txn::WritesDisabledError("writes are disabled until the running import ends");
     }
@@ -270,6 +273,7 @@ class Commands final : public cypher::SchemaCommands {
   };
 
   Task<Permission> AskShards(uint64_t revision) {
+    co_await context_.host.transactions().MakeWayForWrite();
     const v1::ShardControl nothing;
     const absl::StatusOr<control::ControlReplies> shards =
         co_await control::ControlAll(context_, nothing);

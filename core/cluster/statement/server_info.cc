@@ -18,7 +18,7 @@ bool RefusesWrites(const control::Context& context) {
                                                                shard::StateKey(ShardId(number)));
     if (!stored.ok() || !stored->has_value()) continue;
     const v1::ShardStateRecord& state = **stored;
-    if (state.write_fence().enabled() || shard::BlocksWrites(state.import()) ||
+    if (state.write_fence().enabled() || shard::FailsWrites(state.import()) ||
         !shard::ServesClients(state.live().role().mode())) {
       return true;
     }

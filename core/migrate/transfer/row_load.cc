@@ -58,6 +58,7 @@ RowLoadResult RowLoad::Store() {
   v1::ImportBegin* const begin = request.mutable_begin_rows();
   begin->set_rows_name(identity_.name);
   begin->set_snapshot_id(identity_.fingerprint.ToHex());
+  begin->set_yields(identity_.yields);
   *begin->mutable_indexes() = constraints_;
   const absl::StatusOr<v1::ImportProgress> begun = CallImport(call_, request);
   if (!begun.ok() && IsTransient(begun.status())) return Fail(begun.status(), true);
@@ -85,7 +86,14 @@ RowLoadResult RowLoad::Store() {
 // A load that cannot be continued must not keep the database from taking writes.
 RowLoadResult RowLoad::Fail(const absl::Status& status, bool may_pass) const {
   const bool removed = !may_pass && AbortLoad(call_, identity_.run(), identity_.run() ^ 2).ok();
-  return {removed ? RowLoadResult::Outcome::kFailed : RowLoadResult::Outcome::kUnfinished, status};
+  if (!removed) return {RowLoadResult::Outcome::kUnfinished, status};
+  // An abort by the operator causes the same error as a write does, but must end the import.
+  const absl::StatusOr<v1::LoadTarget> target = InspectLoadTarget(call_);
+  if (target.ok() && target->yielded_run() == identity_.run()) {
+    return {RowLoadResult::Outcome::kDeclined,
+            absl::FailedPreconditionError("another client writes to the database")};
+  }
+  return {RowLoadResult::Outcome::kFailed, status};
 }
 
 }  // namespace graphdb::migrate

@@ -6,7 +6,8 @@
 //   GRAPHDB_RETURN_IF_ERROR(load.Sort());  // the database has not been touched so far
 //   const RowLoadResult result = load.Store();
 //
-// From the first request of Store to its last, the database refuses writes and reads see it empty.
+// From the first request of Store to its last, reads see the database empty. A client's write is
+// refused meanwhile, or removes the load if that yields (rule M10).
 // Processes that load the same rows share one import, so each continues what another has begun.
 //
 // Not synchronised.
@@ -31,12 +32,13 @@ struct RowsIdentity {
   std::string name;            // not empty
   Hash128 fingerprint;         // equal only for equal rows with equal ids
   uint64_t relationships = 0;  // they have the ids from 1 to this number
+  bool yields = false;         // as in ImportBegin; the process that begins a load decides
 };
 
 struct RowLoadResult {
   enum class Outcome : uint8_t {
     kLoaded,
-    kDeclined,    // the database does not take a bulk load now, and is unchanged
+    kDeclined,    // the database does not take a bulk load now, and has none of the rows
     kFailed,      // nothing of the load is left
     kUnfinished,  // the load may have begun; repeating it continues it
   };

@@ -81,6 +81,7 @@ void InteractiveTransaction::NoteActive() {
 Task<absl::Status> InteractiveTransaction::Run(InteractiveStep step) {
   NoteActive();
   step_ = &step;
+  if (step.writes) co_await manager_.MakeWayForWrite();
   absl::Status status;
   if (takes_turns_ && !stuck_ && (step.writes || step.contended)) {
     status = co_await RunInTurn(step);
@@ -260,6 +261,7 @@ void InteractiveTransaction::MarkShapes(Duration pause) {
 
 AsyncOr<RunOutcome> InteractiveTransaction::CommitOnce() {
   if (takes_turns_) txn_->SetPriority(priority_);
+  if (txn_->has_writes()) co_await manager_.MakeWayForWrite();
   const Instant begun = Now();
   const absl::StatusOr<CommitOutcome> committed = co_await txn_->Commit();
   if (txn_->has_writes() && !txn_->in_pieces()) manager_.NoteCommit(Now() - begun);

@@ -379,6 +379,7 @@ AsyncOr<RunOutcome> TransactionManager::ReadAt(v1::TxnId identity, Body body, bo
 }
 
 AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* attempts) {
+  if (!attempts->read_only) co_await MakeWayForWrite();
   const absl::StatusOr<TimestampBlock> block = co_await TakeStart(!attempts->read_only);
   if (!block.ok()) co_return block.status();
   const uint64_t start = block->first.value();
@@ -416,6 +417,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   RunOutcome outcome;
   if (status.ok()) {
     txn.SetResult(*result);
+    if (txn.has_writes()) co_await MakeWayForWrite();
     const Instant begun = client_.Now();
     const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
     if (txn.has_writes() && !txn.in_pieces()) running_->NoteCommit(client_.Now() - begun);

@@ -51,7 +51,8 @@ absl::StatusOr<v1::LoadTarget> AwaitTurn(const migrate::AdminCall& call,
 }
 
 // The result for a load that cannot begin, or nothing if it can.
-std::optional<migrate::RowLoadResult> Obstacle(const absl::StatusOr<v1::LoadTarget>& target) {
+std::optional<migrate::RowLoadResult> Obstacle(const absl::StatusOr<v1::LoadTarget>& target,
+                                               const std::string& name) {
   if (IsOutage(target.status())) return {{LoadOutcome::kFailed, target.status()}};
   if (!target.ok()) {
     return {{LoadOutcome::kDeclined,
@@ -59,7 +60,8 @@ std::optional<migrate::RowLoadResult> Obstacle(const absl::StatusOr<v1::LoadTarg
                  "sorted tables need the role admin and a cluster of this release")}};
   }
   if (target->obstacle().empty()) return std::nullopt;
-  if (target->rows_name().empty()) {
+  // The first transaction removes a load that yields.
+  if (target->rows_name().empty() || (target->yields() && target->rows_name() != name)) {
     return {{LoadOutcome::kDeclined, absl::FailedPreconditionError(target->obstacle())}};
   }
   return {{LoadOutcome::kFailed,
@@ -116,10 +118,10 @@ absl::Status SortRows(const BulkLoadJob& job, migrate::RowLoad* load) {
 
 migrate::RowLoadResult BulkLoad(const BulkLoadJob& job) {
   const migrate::AdminCall call = AdminCallOf(job.client);
-  const migrate::RowsIdentity identity{job.name, job.summary.fingerprint,
-                                       job.summary.relationships};
+  const migrate::RowsIdentity identity{job.name, job.summary.fingerprint, job.summary.relationships,
+                                       job.yields};
   const absl::StatusOr<v1::LoadTarget> target = AwaitTurn(call, identity);
-  if (const auto result = Obstacle(target)) return *result;
+  if (const auto result = Obstacle(target, job.name)) return *result;
 
   migrate::SortOptions options = ScratchSortOptions(*job.client);
   options.on_progress = job.on_progress;
@@ -127,14 +129,17 @@ migrate::RowLoadResult BulkLoad(const BulkLoadJob& job) {
   absl::Status sorted = CheckScratchDirectory();
   if (sorted.ok()) sorted = SortRows(job, &load);
   if (!sorted.ok()) {
-    if (target->run() == identity.run()) return {LoadOutcome::kUnfinished, sorted};
     const bool of_rows = absl::IsFailedPrecondition(sorted) || absl::IsDataLoss(sorted);
+    if (target->run() == identity.run() && (of_rows || !target->yields())) {
+      return {LoadOutcome::kUnfinished, sorted};
+    }
     return {of_rows ? LoadOutcome::kFailed : LoadOutcome::kDeclined, sorted};
   }
   migrate::RowLoadResult result = load.Store();
   if (result.outcome != LoadOutcome::kDeclined) return result;
   // Another bulk load may have begun meanwhile, during which transactions are refused.
-  return Obstacle(AwaitTurn(call, identity)).value_or(result);
+  const std::optional<migrate::RowLoadResult> other = Obstacle(AwaitTurn(call, identity), job.name);
+  return other.has_value() && other->outcome != LoadOutcome::kDeclined ? *other : result;
 }
 
 absl::StatusOr<std::optional<std::string>> AbortBulkLoad(client::Client* client,

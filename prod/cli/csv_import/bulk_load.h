@@ -14,8 +14,7 @@
 
 namespace graphdb::cli::csv {
 
-// Named limit "import.sorted_rows_min". Fewer rows take seconds as transactions, which keep no
-// other client from writing.
+// Named limit "import.sorted_rows_min". Fewer rows take seconds as transactions.
 inline constexpr uint64_t kSortedRowsMin = 100'000;
 
 struct BulkLoadJob {
@@ -23,6 +22,7 @@ struct BulkLoadJob {
   const Summary& summary;
   uint64_t first_id = 0;
   std::string name;
+  bool yields = false;  // to the writes of other clients, instead of refusing them
   client::Client* client = nullptr;
   std::function<void(uint64_t rows)> on_progress;  // the rows that the cluster has
 };

@@ -235,14 +235,15 @@ absl::StatusOr<uint64_t> WriteAll(const Job& job, csv::ImportState state) {
 }
 
 // Unset if transactions must import the rows.
-std::optional<ExitCode> LoadSorted(Invocation& call, Job* job) {
+std::optional<ExitCode> LoadSorted(Invocation& call, Job* job, bool yields) {
   client::Client* const client = call.Connect({.long_running = true});
   if (client == nullptr) return kUsage;
   migrate::RowLoadResult result;
   {
     RowProgress progress(*job);
-    result = csv::BulkLoad({job->files, job->summary, job->ledger.first_id(), job->ledger.name(),
-                            client, [&progress](uint64_t rows) { progress.Update(rows, 0); }});
+    result =
+        csv::BulkLoad({job->files, job->summary, job->ledger.first_id(), job->ledger.name(), yields,
+                       client, [&progress](uint64_t rows) { progress.Update(rows, 0); }});
   }
   using Outcome = migrate::RowLoadResult::Outcome;
   if (result.outcome == Outcome::kLoaded) {
@@ -254,9 +255,10 @@ std::optional<ExitCode> LoadSorted(Invocation& call, Job* job) {
   }
   const ExitCode code = ReportFailure(result.status, job->console);
   if (result.outcome == Outcome::kUnfinished) {
-    job->console.err << "The import is unfinished, and the cluster refuses writes until it ends. "
-                        "Run the same command again to continue it, or "
-                     << kAbortCommand << " to remove what it has written.\n";
+    job->console.err << "The import is unfinished"
+                     << (yields ? "" : ", and the cluster refuses writes until it ends")
+                     << ". Run the same command again to continue it, or " << kAbortCommand
+                     << " to remove what it has written.\n";
   } else if (code == kUnavailable) {
     job->console.err << "Run the command again when the cluster is available.\n";
   } else {
@@ -343,7 +345,8 @@ ExitCode ImportCsv(Invocation& call, const CsvImportFlags& flags, ImportMethod m
   Job job{.files = files, .summary = *summary, .ledger = ledger, .console = console};
   const bool large = summary->nodes + summary->relationships >= csv::kSortedRowsMin;
   if (method == ImportMethod::kSorted || (method == ImportMethod::kAuto && large)) {
-    if (const std::optional<ExitCode> code = LoadSorted(call, &job)) return *code;
+    const bool yields = method == ImportMethod::kAuto;
+    if (const std::optional<ExitCode> code = LoadSorted(call, &job, yields)) return *code;
   }
   return LoadInBatches(call, std::move(job));
 }

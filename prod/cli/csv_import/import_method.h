@@ -11,7 +11,7 @@
 namespace graphdb::cli {
 
 enum class ImportMethod : uint8_t {
-  kAuto,     // sorted tables, except for few CSV rows
+  kAuto,     // sorted tables, except for few CSV rows or if other clients write
   kSorted,   // sorted tables if the database takes them
   kBatches,  // transactions or small log entries
 };

@@ -4,7 +4,10 @@
     sorted_test.py GRAPHDB GRAPHDB-CLI
 """
 
+import json
 import os
+import resource
+import signal
 import subprocess
 import sys
 import tempfile
@@ -18,6 +21,7 @@ from prod.testing.launcher.nodes import Cluster, Programs  # noqa: E402
 
 PEOPLE = 21_000
 LINKS = 20_000
+SORTED_ROWS_MIN = 100_000
 UNIQUE = "CREATE CONSTRAINT FOR (p:Person) REQUIRE p.id IS UNIQUE"
 SLOWER = "importing by transactions"
 
@@ -51,13 +55,27 @@ class SortedImportTest(unittest.TestCase):
         self.assertIn(text, output)
         return output
 
-    def interrupt(self, cluster: Cluster) -> None:
-        """Kills the import at its first line of progress, when the nodes are missing."""
-        with subprocess.Popen([self.programs.cli, *cluster.flags, "--address", cluster.addresses(),
-                               *self.command], env={**os.environ, **cluster.env},
-                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as cli:
-            self.assertTrue(any(line.startswith("Importing") for line in cli.stderr))
-            cli.kill()
+    def spawn(self, cluster: Cluster, *words: str, **options) -> subprocess.Popen:
+        cli = self.enterContext(subprocess.Popen(
+            [self.programs.cli, *cluster.flags, "--address", cluster.addresses(), *words],
+            env={**os.environ, **cluster.env}, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE, text=True, **options))
+        self.addCleanup(cli.kill)
+        return cli
+
+    def interrupt(self, cluster: Cluster, by: int = signal.SIGKILL) -> subprocess.Popen:
+        """Signals the import at its first line of progress, when the nodes are missing."""
+        cli = self.spawn(cluster, *self.command)
+        self.assertTrue(any(line.startswith("Importing") for line in cli.stderr))
+        cli.send_signal(by)
+        return cli
+
+    def use_default_method(self) -> None:
+        """Adds relationships up to the number of rows from which the default method sorts."""
+        more = self.folder / "more.csv"
+        more.write_text("src,dst\n" + "1,2\n" * (SORTED_ROWS_MIN - PEOPLE - LINKS))
+        self.command.remove("--method=sorted")
+        self.command += ["--relationships", f"MORE={more}"]
 
     def expect_whole_graph(self, cluster: Cluster) -> None:
         self.assertEqual(cluster.value("MATCH (p:Person) RETURN count(p)"), PEOPLE)
@@ -69,7 +87,7 @@ class SortedImportTest(unittest.TestCase):
     def test_a_load_is_hidden_and_resumes_with_a_node_down(self) -> None:
         cluster = self.cluster(3)
         cluster.cli("exec", UNIQUE)
-        self.interrupt(cluster)
+        self.interrupt(cluster).wait()
         self.assertEqual(cluster.value("MATCH (n) RETURN count(n)"), 0)
         self.expect(cluster.attempt("exec", "CREATE ()"), 1, "import")
         cluster.nodes[2].kill()
@@ -90,7 +108,7 @@ class SortedImportTest(unittest.TestCase):
         output = self.expect(node.attempt(*self.import_of("twice.csv", [7, 8, 7], "code")), 1,
                              "twice.csv: line 4: Node(")
         self.assertIn("Nothing was written", output)
-        self.interrupt(node)
+        self.interrupt(node).wait()
         self.expect(node.attempt(*self.command[:5]), 1, "began with other rows")
         self.expect(node.attempt("import", "--format=csv", "--abort"), 0, "was removed")
         self.assertEqual(node.digest()["nodes"], 0)
@@ -107,6 +125,54 @@ class SortedImportTest(unittest.TestCase):
         self.assertEqual(copy.digest(), node.digest())
         self.expect_whole_graph(copy)
         self.expect(node.attempt(*self.import_of("more.csv", [-1])), 0, SLOWER)
+
+    def test_a_default_load_yields_to_a_transaction_and_continues(self) -> None:
+        self.use_default_method()
+        node = self.cluster(1)
+        shell = self.spawn(node, "shell")
+        cli = self.interrupt(node, signal.SIGSTOP)
+        self.assertEqual(node.value("MATCH (n) RETURN count(n)"), 0)
+        _, errors = shell.communicate(":begin\nCREATE (:Guest);\n:commit\n")
+        self.assertEqual(shell.returncode, 0, errors)
+        cli.send_signal(signal.SIGCONT)
+        self.assertIn(f"{SLOWER}, which is slower: another client writes", cli.stderr.read())
+        self.assertEqual(cli.wait(), 0)
+        stats = node.digest()
+        self.assertEqual([stats["nodes"], stats["edges"]], [PEOPLE + 1, SORTED_ROWS_MIN - PEOPLE])
+
+    def test_an_interrupted_default_load_yields_but_an_abort_ends_it(self) -> None:
+        self.use_default_method()
+        node = self.cluster(1)
+        cli = self.interrupt(node, signal.SIGSTOP)
+        self.expect(node.attempt("import", "--format=csv", "--abort"), 0, "was removed")
+        cli.send_signal(signal.SIGCONT)
+        self.assertNotIn(SLOWER, cli.stderr.read())
+        self.assertEqual(cli.wait(), 1)
+        self.interrupt(node).wait()
+        node.cli("exec", UNIQUE)
+        self.interrupt(node).wait()
+        node.cli("exec", "MERGE (:Guest)")
+        self.assertEqual(node.digest()["nodes"], 1)
+        self.expect(node.attempt("import", "--format=csv", "--abort"), 0, "no unfinished")
+
+    def test_a_piped_import_without_temporary_space_continues_in_batches(self) -> None:
+        source = self.cluster(1)
+        source.cli("exec", "UNWIND $texts AS text CREATE ()-[:R {text: text}]->()", "--param",
+                   "texts=" + json.dumps([os.urandom(500).hex() for _ in range(100)]))
+        source.cli("exec", "MATCH (a)-[r]->(b) UNWIND range(1, 29) AS i "
+                           "CREATE (a)-[:R {text: r.text}]->(b)")
+        export = source.cli("export", "--format=jsonl")
+        # The first limit stops the copy of the pipe, and the second lets the sorter fail.
+        for file_bytes_max in (32 << 10, 2 << 20):
+            def limit_files(size: int = file_bytes_max) -> None:
+                signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+                resource.setrlimit(resource.RLIMIT_FSIZE, (size, size))
+            copy = self.cluster(1)
+            cli = self.spawn(copy, "import", preexec_fn=limit_files)
+            _, errors = cli.communicate(export)
+            self.assertEqual(cli.returncode, 0, errors)
+            self.assertIn("starting over without sorting", errors)
+            self.assertEqual(copy.digest(), source.digest())
 
     def test_a_hold_is_kept(self) -> None:
         node = self.cluster(1)

@@ -17,5 +17,7 @@ MaybeViolation TryImports(Deployment& machine, Random& rng);
 // Starts a new cluster, and gives it bulk loads of rows, with bad rows, aborts, crashes and full
 // disks. Returns false if that has ended the deployment's run.
 bool TryRowLoads(Deployment& cluster);
+// Likewise, with one load that yields, and clients that write during it or after its interruption.
+bool TryYieldingLoad(Deployment& cluster);
 
 }  // namespace graphdb::sim

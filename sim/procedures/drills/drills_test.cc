@@ -80,13 +80,14 @@ TEST(DrillsTest, DamageIsFoundContainedAndHealed) {
   }
 }
 
-std::string FirstFailureOfRowLoads(const std::string& mutant) {
+std::string FirstFailureOfRowLoads(const std::string& mutant,
+                                   bool (*trial)(Deployment&) = TryRowLoads) {
   SetActiveMutant(mutant);
   std::string failure;
   for (uint64_t seed = 1; seed <= 40 && failure.empty(); ++seed) {
     Deployment cluster(seed, std::nullopt, {Options(Drill::kNone, seed), ClusterProgramFactory()},
                        {});
-    if (!TryRowLoads(cluster)) failure = std::to_string(seed) + ": " + cluster.SoFar().message;
+    if (!trial(cluster)) failure = std::to_string(seed) + ": " + cluster.SoFar().message;
   }
   SetActiveMutant("");
   return failure;
@@ -96,6 +97,13 @@ TEST(DrillsTest, ABulkLoadLeavesAllRowsOrNone) {
   EXPECT_EQ(FirstFailureOfRowLoads(""), "");
   for (const char* mutant : {"rule-L8.run-entries", "rule-L8.run-counts"}) {
     EXPECT_NE(FirstFailureOfRowLoads(mutant), "") << mutant;
+  }
+}
+
+TEST(DrillsTest, ABulkLoadYieldsToWrites) {
+  EXPECT_EQ(FirstFailureOfRowLoads("", TryYieldingLoad), "");
+  for (const char* mutant : {"rule-M10.write-removes-load", "rule-M10.load-is-told"}) {
+    EXPECT_NE(FirstFailureOfRowLoads(mutant, TryYieldingLoad), "") << mutant;
   }
 }
 

@@ -286,9 +286,12 @@ bool RestoreTrial::LoadRows() {
   Deployment::Setup cluster = setup_;
   cluster.options.nodes = StreamSeed(seed_, "restore.rows", 0) % 2 == 0 ? 1 : 3;
   std::erase(cluster.options.buggify, "client.seems_gone");  // the trial ends its clients itself
-  runs_ = Runs::kNode;
-  if (!TryRowLoads(machine_.emplace(seed_, std::nullopt, cluster, RunTrace()))) return false;
-  const auto trace_hash = SoFar().trace_hash;
+  uint64_t trace_hash = 0;
+  for (const auto trial : {&TryRowLoads, &TryYieldingLoad}) {
+    runs_ = Runs::kNode;
+    if (!trial(machine_.emplace(seed_, std::nullopt, cluster, RunTrace()))) return false;
+    trace_hash ^= SoFar().trace_hash;
+  }
   TakeNewMachine();
   machine_->outside().loop().FoldIntoTrace("rows", trace_hash);
   return true;

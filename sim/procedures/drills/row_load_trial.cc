@@ -1,7 +1,9 @@
 // The bulk load of a CSV import (rule M9). Whatever happens to the client or the nodes, a reader
 // sees all rows or none, and the database accepts writes once the load has ended or is aborted.
+// A load that yields lets every write succeed, whenever that arrives (rule M10).
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,6 +28,7 @@ using IntegerTable = std::vector<std::vector<int64_t>>;
 constexpr int64_t kRowsOfAKindMax = 12;
 constexpr uint64_t kFirstRowId = uint64_t{1} << 40;
 constexpr uint64_t kUninterrupted = UINT64_MAX;
+constexpr uint32_t kWriteTimeoutMs = 5000;
 
 // The input of one load, and the model of its result.
 struct RowFile {
@@ -39,7 +42,7 @@ struct RowFile {
     return file;
   }
 
-  absl::Status AddTo(migrate::RowLoad* load) const {
+  v1::BatchRequest Batch() const {
     v1::BatchRequest batch;
     for (size_t i = 0; i < nodes.size(); ++i) {
       AddCreateNode(&batch, kFirstRowId + i, "Row", "k", nodes[i][0]);
@@ -48,6 +51,11 @@ struct RowFile {
       AddCreateEdge(&batch, kFirstRowId + static_cast<uint64_t>(link[0]),
                     kFirstRowId + static_cast<uint64_t>(link[1]), "LINK", link[2]);
     }
+    return batch;
+  }
+
+  absl::Status AddTo(migrate::RowLoad* load) const {
+    const v1::BatchRequest batch = Batch();
     migrate::EncodedRows rows;
     rows.file = "rows.csv";
     uint64_t line = 0;
@@ -74,7 +82,8 @@ std::string SortedText(IntegerTable table) {
 
 class RowLoadTrial {
  public:
-  explicit RowLoadTrial(Deployment& cluster) : console_(cluster, "import"), operator_(cluster) {}
+  explicit RowLoadTrial(Deployment& cluster)
+      : console_(cluster, "import"), operator_(cluster), writer_(cluster) {}
 
   void Run() {
     if (unique_)
@@ -94,7 +103,81 @@ class RowLoadTrial {
     WriteAfterwards();
   }
 
+  void RunBesideWrites() {
+    yields_ = true;
+    if (unique_)
+      console_.Insist(CypherCommand("CREATE CONSTRAINT FOR (n:Row) REQUIRE n.k IS UNIQUE"));
+    const bool interrupted = rng_.Chance(1, 3);
+    if (interrupted) {
+      console_.Note("interrupt a load that yields");
+      Load(file_, 1 + rng_.Below(8));
+      if (rng_.Chance(1, 4)) AbortAndAbandon();
+    }
+    console_.Note("write beside a load that yields");
+    calls_before_writes_ = interrupted ? 0 : rng_.Below(6);
+    if (interrupted) AwaitWrites();
+    const migrate::RowLoadResult result = Load(file_, kUninterrupted);
+    AwaitWrites();
+    if (result.outcome != RowOutcome::kLoaded) {
+      ExpectOutcome(result, RowOutcome::kDeclined);
+      ExpectTable("MATCH (n) RETURN count(n)", {{guests_}});
+      console_.Note("continue in a transaction");
+      v1::ClientRequest request;
+      *request.mutable_batch() = file_.Batch();
+      console_.Insist(console_.Complete(request));
+    }
+    ExpectTable("MATCH (n:Guest) RETURN count(n)", {{guests_}});
+    console_.Insist(console_.Complete(CypherCommand("MATCH (n:Guest) DELETE n")));
+    ExpectGraph(file_);
+    WriteAfterwards();
+  }
+
  private:
+  void AbortAndAbandon() {
+    aborted_ = true;
+    v1::AdminRequest request;
+    request.mutable_import()->set_run(rng_.Next() | 1);
+    request.mutable_import()->set_abort_run(IdentityOf(file_).run());
+    console_.Abandon(AdminCommand(request));
+    console_.RunFor(Duration::Seconds(1));
+  }
+
+  // Several clients write through any nodes, at about the same time.
+  void StartWrites() {
+    if (!std::exchange(calls_before_writes_, std::nullopt).has_value()) return;
+    for (int64_t i = rng_.Between(1, 3); i > 0; --i) {
+      // After a change of the schema, the load begins again, and a late abort could end it.
+      const int64_t kind = rng_.Between(aborted_ ? 1 : 0, 4);
+      const std::string text =
+          kind == 0 ? absl::StrCat("CREATE INDEX IF NOT EXISTS FOR (n:Guest) ON (n.p", i, ")")
+                    : absl::StrCat(kind < 3 ? "CREATE" : "MERGE", " (:Guest {i: ", i, "})");
+      if (kind != 0) ++guests_;
+      v1::ClientRequest request = console_.Complete(CypherCommand(text));
+      request.set_timeout_ms(kWriteTimeoutMs);
+      const Console::Pending write =
+          writes_.emplace_back(std::make_shared<std::optional<CallResult>>());
+      const NodeId gateway = console_.DrawNode();
+      const Duration delay =
+          Duration::Microseconds(rng_.Between(0, int64_t{100} << rng_.Below(10)));
+      writer_.After(delay, [this, request, write, gateway] {
+        writer_.AskThen(request,
+                        {.gateway = [gateway] { return gateway; }, .limit = Console::kPatience},
+                        [write](CallResult result) { *write = std::move(result); });
+      });
+    }
+  }
+
+  void AwaitWrites() {
+    StartWrites();
+    for (const Console::Pending& write : writes_) {
+      const bool ended =
+          console_.RunUntil(Console::kPatience / 4, [&write] { return write->has_value(); });
+      if (!console_.Expect(ended, "a write did not get past a load that yields")) return;
+      console_.ExpectAnswer(Succeeded(**write), "a load that yields made a write fail", **write,
+                            "success");
+    }
+  }
+
   void OfferDuplicate() {
     console_.Note("load a row that violates a constraint");
     RowFile bad = RowFile::Draw(rng_);
@@ -130,8 +213,8 @@ class RowLoadTrial {
     return removed.value_or(false);
   }
 
-  static migrate::RowsIdentity IdentityOf(const RowFile& file) {
-    return {"rows", file.fingerprint, file.links.size()};
+  migrate::RowsIdentity IdentityOf(const RowFile& file) const {
+    return {"rows", file.fingerprint, file.links.size(), yields_};
   }
 
   // The client ends during the request after the first `calls`.
@@ -150,6 +233,7 @@ class RowLoadTrial {
 
   absl::StatusOr<v1::AdminResponse> Call(const v1::AdminRequest& request) {
     finish_sent_ = finish_sent_ || request.import().has_finish();
+    if (calls_before_writes_.has_value() && (*calls_before_writes_)-- == 0) StartWrites();
     if (calls_left_-- == 0) {
       console_.Abandon(AdminCommand(request));
       return absl::CancelledError("the client has ended");
@@ -207,12 +291,18 @@ class RowLoadTrial {
 
   Console console_;
   Operator operator_;
+  Operator writer_;
   Random& rng_ = console_.rng();
   const migrate::AdminCall call_ = [this](const v1::AdminRequest& one) { return Call(one); };
   const bool unique_ = rng_.Chance(1, 2);
   RowFile file_ = RowFile::Draw(rng_);
   uint64_t calls_left_ = kUninterrupted;
   bool finish_sent_ = false;  // the rows may be visible from then on
+  bool yields_ = false;
+  bool aborted_ = false;
+  std::optional<uint64_t> calls_before_writes_;  // unset unless writes are still to begin
+  std::vector<Console::Pending> writes_;
+  int64_t guests_ = 0;  // the nodes that those writes create
 };
 
 }  // namespace
@@ -220,6 +310,14 @@ class RowLoadTrial {
 bool TryRowLoads(Deployment& cluster) {
   if (!cluster.Form()) return false;
   RowLoadTrial(cluster).Run();
+  cluster.EndFaults();
+  return !cluster.ended() && cluster.CheckReplicas(Side::kCluster);
+}
+
+bool TryYieldingLoad(Deployment& cluster) {
+  const auto ready = [&cluster] { return cluster.observer(Side::kCluster).versions().Switched(); };
+  if (!cluster.Form() || !cluster.Poll("the newest cluster version", ready)) return false;
+  RowLoadTrial(cluster).RunBesideWrites();
   cluster.EndFaults();
   return !cluster.ended() && cluster.CheckReplicas(Side::kCluster);
 }
