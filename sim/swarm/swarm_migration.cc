@@ -71,11 +71,16 @@ void DrawMembers(uint64_t seed, RunOptions* options) {
   if (LivePlanOf(*options->migration).cluster_nodes == 1) options->reshape_mean = Duration();
 }
 
-// A third of the live migrations have a backup on both sides.
+// Backups on both sides are mostly drawn for plans in which no step excuses a missing commit.
 void DrawBackups(uint64_t seed, MigrationPlan* plan) {
-  constexpr uint32_t kChoices[] = {0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 2, 3};
+  constexpr uint32_t kChoices[] = {1, 2, 2, 3};
   LivePlan live = LivePlanOf(*plan);
-  live.backup = kChoices[StreamSeed(seed, "swarm.live_backups", 0) % std::size(kChoices)];
+  const bool excuses = std::any_of(live.steps.begin(), live.steps.end(), [](const LiveStep& step) {
+    return step.action == LiveStep::Action::kRelease ||
+           step.action == LiveStep::Action::kLoseCluster;
+  });
+  Random rng(StreamSeed(seed, "swarm.live_backups", 0));
+  if (rng.Chance(excuses ? 1 : 5, 8)) live.backup = kChoices[rng.Below(std::size(kChoices))];
   plan->live = LivePlanText(live);
 }
 

@@ -118,17 +118,24 @@ bool SwitchBackups::Plans(Action action) const {
                         [action](const LiveStep& one) { return one.action == action; });
 }
 
-bool SwitchBackups::MayHaveHoles() const {
+bool SwitchBackups::MayBeMissing(const Commit& commit) const {
   const RunOptions& options = deployment_.outside().options();
   if (options.version < shard::kBackupSwitchClusterVersion || options.migration->hold_bytes != 0 ||
       Plans(Action::kRelease)) {
     return true;
   }
-  // A backfill removes the versions of a first full snapshot that the target has not accepted yet.
-  bool switched = false;
+  // A later backfill of that side removes the versions of the full snapshot at its switch, which
+  // the target may not have accepted yet. The source's first chain has no such snapshot.
+  uint64_t first_fence = 0;
+  uint64_t last_fence = 0;
   for (const v1::LiveState& state : watch_.states()) {
-    if (switched && state.phase() == v1::MIGRATION_BACKFILLING) return true;
-    switched = switched || state.switches() != 0;
+    last_fence = std::max(last_fence, state.last_switch().fence_timestamp());
+    if (first_fence == 0) first_fence = last_fence;
+    const Side follower = state.cluster_is_primary() ? Side::kSource : Side::kCluster;
+    if (state.phase() == v1::MIGRATION_BACKFILLING && follower == commit.side &&
+        first_fence < commit.at.value() && commit.at.value() <= last_fence) {
+      return true;
+    }
   }
   return false;
 }
@@ -172,7 +179,9 @@ bool SwitchBackups::CheckCommits() {
                                           " from the backup of ", SideName(commit.side));
     const absl::StatusOr<Restored> restored =
         RestoreMoment(deployment_.world(commit.side).bucket().store, commit.at);
-    if (absl::IsFailedPrecondition(restored.status()) && MayHaveHoles() && ReportsHoles()) continue;
+    if (absl::IsFailedPrecondition(restored.status()) && MayBeMissing(commit) && ReportsHoles()) {
+      continue;
+    }
     if (!restored.ok()) {
       return deployment_.Fail(Mismatch("switch-backups", what, "the graph of that commit",
                                        restored.status().message()));
@@ -250,8 +259,7 @@ bool SwitchBackups::Finish() {
   if (!CatchUp(Side::kSource) || (judges && !CatchUp(Side::kCluster))) return false;
   last_ = status_[watch_.primary()].newest();
   if (judges && !CheckCommits()) return false;
-  const bool is_whole = !MayHaveHoles() || !ReportsHoles();
-  if (judges && is_whole && !Plans(Action::kReuse) && !CheckTimes()) return false;
+  if (judges && !ReportsHoles() && !Plans(Action::kReuse) && !CheckTimes()) return false;
   return absl::c_all_of(kBothSides,
                         [this](Side side) { return Ask(side, "stop: true").has_value(); });
 }

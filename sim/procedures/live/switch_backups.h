@@ -3,10 +3,11 @@
 //
 //   - A commit is restored from the backup of the side that made it, to exactly the versions that
 //     the primaries had committed by then. The first and last commits of each primary are checked.
-//   - One of the two backups has every time, also those within a switch. A restore to a time lacks
-//     the writes that were sent after it, and has those that were acknowledged before it.
-//   - A commit may be missing only if the plan takes a hold away or replaces a follower's graph, or
-//     below cluster version 11. `backup status` must then report a hole or a gap.
+//   - A commit may be missing only if the plan takes a hold away or later replaces the graph of its
+//     side, or below cluster version 11. `backup status` must then report a hole or a gap.
+//   - Without such a report, one of the two backups has every time, also those within a switch. A
+//     restore to a time lacks the writes that were sent after it, and has those that were
+//     acknowledged before it.
 //
 // Deterministic thread only.
 #pragma once
@@ -48,7 +49,7 @@ class SwitchBackups {
   bool CatchUp(Side side);
   bool HasHold(Side side);
   bool Plans(LiveStep::Action action) const;
-  bool MayHaveHoles() const;
+  bool MayBeMissing(const Commit& commit) const;
   bool ReportsHoles() const;
   std::vector<Commit> SampleCommits();
   bool CheckCommits();
