@@ -95,7 +95,7 @@ TEST(RetentionTest, T7NoMarkExpiresWhileTheClusterIsHeldAtVersion10) {
 }
 
 TEST(RetentionTest, T7AnOldRequestIdDoesNotRunWhereMarksWereRemovedWithoutARecord) {
-  EXPECT_TRUE(shard::HoldsAndIsGuarded("rule-T7.unrecorded-marks", [] {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-T7.unrecorded-marks", [] {
     constexpr uint32_t kAttemptAfterADay = 24 * 3600 * 200;
     Leader l;
     SwitchToQueue(l);
