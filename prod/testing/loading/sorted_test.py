@@ -4,7 +4,6 @@
     sorted_test.py GRAPHDB GRAPHDB-CLI
 """
 
-import json
 import os
 import resource
 import signal
@@ -157,13 +156,11 @@ class SortedImportTest(unittest.TestCase):
 
     def test_a_piped_import_without_temporary_space_continues_in_batches(self) -> None:
         source = self.cluster(1)
-        source.cli("exec", "UNWIND $texts AS text CREATE ()-[:R {text: text}]->()", "--param",
-                   "texts=" + json.dumps([os.urandom(500).hex() for _ in range(100)]))
-        source.cli("exec", "MATCH (a)-[r]->(b) UNWIND range(1, 29) AS i "
-                           "CREATE (a)-[:R {text: r.text}]->(b)")
+        source.cli("exec", "UNWIND range(1, 4000) AS i CREATE ()-[:R {noise: "
+                           "reduce(s = '', j IN range(1, 55) | s + toString(rand()))}]->()")
         export = source.cli("export", "--format=jsonl")
         # The first limit stops the copy of the pipe, and the second lets the sorter fail.
-        for file_bytes_max in (32 << 10, 2 << 20):
+        for file_bytes_max in (256 << 10, 1400 << 10):
             def limit_files(size: int = file_bytes_max) -> None:
                 signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
                 resource.setrlimit(resource.RLIMIT_FSIZE, (size, size))
