@@ -13,11 +13,11 @@ constexpr size_t kQueuedPiecesMax = 16;
 
 }  // namespace
 
-OutputSpool::OutputSpool(std::ostream& out, bool outlives_reader)
-    : out_(out), thread_([this, outlives_reader] { Print(outlives_reader); }) {}
+OutputSpool::OutputSpool(std::function<void(absl::string_view)> print, bool outlives_reader)
+    : print_(std::move(print)), thread_([this, outlives_reader] { Print(outlives_reader); }) {}
 
-void OutputSpool::Write(absl::string_view text) {
-  piece_.append(text.data(), text.size());
+void OutputSpool::Write(absl::string_view data) {
+  piece_.append(data.data(), data.size());
   if (piece_.size() >= kSpoolPieceBytes) Enqueue();
 }
 
@@ -57,9 +57,9 @@ void OutputSpool::Print(bool outlives_reader) {
   pthread_sigmask(SIG_BLOCK, &broken_pipe, &before);
   for (;;) {  // ends with Close
     std::unique_lock lock(mutex_);
-    const auto has_text = [this] { return !queued_.empty() || !spilled_.empty(); };
-    changed_.wait(lock, [&] { return closed_ || has_text(); });
-    if (!has_text()) break;
+    const auto has_data = [this] { return !queued_.empty() || !spilled_.empty(); };
+    changed_.wait(lock, [&] { return closed_ || has_data(); });
+    if (!has_data()) break;
     absl::StatusOr<std::string> piece =
         queued_.empty() ? spilled_.Pop() : std::move(queued_.front());
     if (!queued_.empty()) queued_.pop_front();
@@ -69,7 +69,7 @@ void OutputSpool::Print(bool outlives_reader) {
     }
     lock.unlock();
     changed_.notify_all();
-    if (piece.ok()) out_ << *piece << std::flush;
+    if (piece.ok()) print_(*piece);
   }
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
 }

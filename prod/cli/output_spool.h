@@ -1,17 +1,17 @@
-// OutputSpool: writes to a stream on its own thread, so that a slow reader, such as a pager, does
-// not make a statement time out.
+// OutputSpool: passes data to a thread that prints it, so that neither formatting nor a slow
+// reader, such as a pager, makes a statement time out.
 //
 // Invariants:
-//   1. The text that waits takes bounded memory. The rest waits in temporary files, and if those
+//   1. The data that waits takes bounded memory. The rest waits in temporary files, and if those
 //      cannot be written, Write blocks.
 //
-// One thread calls the methods, and leaves the stream alone while the object exists.
+// One thread calls the methods. Until Close, it leaves alone whatever `print` uses.
 #pragma once
 
 #include <condition_variable>
 #include <deque>
+#include <functional>
 #include <mutex>
-#include <ostream>
 #include <string>
 #include <thread>
 
@@ -23,15 +23,15 @@ namespace graphdb::cli {
 
 class OutputSpool {
  public:
-  // With `outlives_reader`, SIGPIPE ends the process no earlier than Close.
-  OutputSpool(std::ostream& out, bool outlives_reader);
+  // `print` gets the data of one or more whole calls of Write at a time. With `outlives_reader`,
+  // SIGPIPE ends the process no earlier than Close.
+  OutputSpool(std::function<void(absl::string_view)> print, bool outlives_reader);
   ~OutputSpool() { Close(/*discard=*/true).IgnoreError(); }
   OutputSpool(const OutputSpool&) = delete;
   OutputSpool& operator=(const OutputSpool&) = delete;
 
-  // The text is printed as a whole or not at all.
-  void Write(absl::string_view text);
-  // Returns when the stream has all text, or with `discard` what it was already taking. Fails if
+  void Write(absl::string_view data);
+  // Returns when all data is printed, or with `discard` what `print` already has. Fails if
   // a temporary file could not be read; nothing is printed after the gap.
   absl::Status Close(bool discard);
 
@@ -39,7 +39,7 @@ class OutputSpool {
   void Enqueue();
   void Print(bool outlives_reader);
 
-  std::ostream& out_;
+  const std::function<void(absl::string_view)> print_;
   std::string piece_;  // the caller's
 
   std::mutex mutex_;

@@ -3,15 +3,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/client/wire.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::cli {
-namespace {
-
-// Once printing has begun, rows are held only up to this size.
-constexpr size_t kBlockBytes = 256u << 10;
-
-}  // namespace
 
 ResultPrinter::ResultPrinter(const Console& console, Options options)
     : console_(console), options_(std::move(options)) {}
@@ -25,29 +21,41 @@ void ResultPrinter::BeginAttempt() {
 void ResultPrinter::OnRows(const std::vector<std::string>& columns, const v1::QueryRows& rows) {
   if (statement_.format == nullptr) statement_.format = ResultFormat::Make(options_.style, columns);
   Prefix& received = statement_.received;
-  Prefix& formatted = statement_.formatted;
+  Prefix& taken = statement_.taken;
+  // Encoded responses can be concatenated into one that has all their rows.
+  v1::ClientResponse response;
+  v1::Row* const only_row = response.mutable_rows()->add_rows();
   for (const v1::Row& row : rows.rows()) {
     if (statement_.diverged) return;
-    received = {received.rows + 1, KeyedHash128(received.hash, row.SerializeAsString())};
-    if (received.rows <= formatted.rows) {
-      statement_.diverged = received.rows == formatted.rows && received != formatted;
-    } else {
-      formatted = received;
-      Add(row);
+    *only_row = row;
+    const std::string encoded = response.SerializeAsString();
+    received = {received.rows + 1, KeyedHash128(received.hash, encoded)};
+    if (received.rows <= taken.rows) {
+      statement_.diverged = received.rows == taken.rows && received != taken;
+      continue;
     }
+    taken = received;
+    if (statement_.spool != nullptr) {
+      statement_.spool->Write(encoded);
+      continue;
+    }
+    statement_.held_bytes += statement_.format->Add(row);
+    if (statement_.held_bytes > kHeldBytesMax) StartPrinting();
   }
 }
 
-void ResultPrinter::Add(const v1::Row& row) {
-  std::unique_ptr<OutputSpool>& spool = statement_.spool;
-  statement_.held_bytes += statement_.format->Add(row);
-  if (statement_.held_bytes <= (spool == nullptr ? kHeldBytesMax : kBlockBytes)) return;
-  if (spool == nullptr) {
-    spool = std::make_unique<OutputSpool>(console_.out, options_.may_write);
-    spool->Write(Separator(/*has_columns=*/true));
-  }
-  statement_.format->Flush([&spool](absl::string_view text) { spool->Write(text); });
-  statement_.held_bytes = 0;
+void ResultPrinter::StartPrinting() {
+  console_.out << Separator(/*has_columns=*/true);
+  const auto print = [&out = console_.out,
+                      &format = *statement_.format](absl::string_view encoded) {
+    v1::ClientResponse response;
+    const bool decoded = client::DecodeResponse(encoded, &response);
+    GRAPHDB_CHECK(decoded) << "the spool has changed the rows";
+    for (const v1::Row& row : response.rows().rows()) format.Add(row);
+    format.Flush([&out](absl::string_view text) { out << text; });
+    out.flush();
+  };
+  statement_.spool = std::make_unique<OutputSpool>(print, options_.may_write);
 }
 
 const char* ResultPrinter::Separator(bool has_columns) {
@@ -58,7 +66,7 @@ const char* ResultPrinter::Separator(bool has_columns) {
 }
 
 absl::Status ResultPrinter::CheckAllPrinted(const client::QueryResult& result) const {
-  if (statement_.received == statement_.formatted) return absl::OkStatus();
+  if (statement_.received == statement_.taken) return absl::OkStatus();
   constexpr char kCause[] =
       "the statement was retried after rows had been printed, and then returned other rows";
   if (!options_.may_write || result.kind == v1::STATEMENT_READ) {

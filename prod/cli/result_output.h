@@ -56,13 +56,13 @@ class ResultPrinter final : public client::RowReceiver {
   struct Statement {
     std::unique_ptr<ResultFormat> format;
     size_t held_bytes = 0;
-    std::unique_ptr<OutputSpool> spool;  // set once rows are being printed
-    Prefix formatted;
-    Prefix received;  // of the present attempt
+    std::unique_ptr<OutputSpool> spool;  // set once rows are being printed; it uses `format`
+    Prefix taken;                        // held, spooled or printed
+    Prefix received;                     // of the present attempt
     bool diverged = false;
   };
 
-  void Add(const v1::Row& row);
+  void StartPrinting();
   // What separates the result from the previous one.
   const char* Separator(bool has_columns);
   absl::Status CheckAllPrinted(const client::QueryResult& result) const;

@@ -31,7 +31,9 @@ size_t WidthOf(CodePoint point) {
 size_t TakeFitting(absl::string_view* text, size_t width) {
   size_t used = 0;
   while (!text->empty()) {
-    const CodePoint point = DecodeUtf8(*text);
+    const auto first = static_cast<unsigned char>(text->front());
+    const CodePoint point =
+        first < 0x80 ? CodePoint{.value = first, .bytes = 1} : DecodeUtf8(*text);
     const size_t more = WidthOf(point);
     if (used + more > width) break;
     used += more;
