@@ -91,6 +91,16 @@ absl::Status WithBatches(const absl::Status& status, v1::BatchProgress reported)
   return ToStatus(error);
 }
 
+// The last attempt may get too little time for an answer, and must not hide the cause.
+v1::ErrorInfo WithEarlierAnswer(const Attempt& attempt, const std::string& answer) {
+  v1::ErrorInfo error = attempt.error;
+  const bool silent = !attempt.said_by_node &&
+                      error.code() == static_cast<int>(absl::StatusCode::kDeadlineExceeded);
+  if (silent && !answer.empty())
+    absl::StrAppend(error.mutable_message(), "; before that: ", answer);
+  return error;
+}
+
 }  // namespace
 
 Client::Client(ClientOptions options, Transport* transport)
@@ -186,6 +196,7 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
   bool silent = options_.on_long_wait != nullptr;
   Tried tried;
   std::optional<Instant> forming_since;
+  std::string last_answer;
   backoff_ = kBackoffMin;
   for (;;) {
     const Duration timeout = AttemptTimeout(options_, deadline - Now());
@@ -232,9 +243,10 @@ absl::Status Client::Call(v1::ClientRequest request, bool write,
       Wait(end);
       last = Now() >= end;
     }
+    if (attempt.said_by_node) last_answer = attempt.error.message();
     if (!last) continue;
     tried.waited = Now() - begun;
-    return GaveUp(attempt.error, unknown, tried);
+    return GaveUp(WithEarlierAnswer(attempt, last_answer), unknown, tried);
   }
 }
 
