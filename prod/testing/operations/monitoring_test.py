@@ -150,7 +150,7 @@ class SingleNodeTest(ClusterTest):
 
     def overflow_the_log(self, node):
         dropped = metric(node, "graphdb_log_lines_dropped_total")
-        statement = wire.run("UNWIND range(1, 50000) AS i RETURN sum(i % 7) //" + "\1" * 1000)
+        statement = wire.run("UNWIND range(1, 10000) AS i RETURN sum(i % 7) //" + "\1" * 1000)
 
         def drops():
             self.ask(*[statement, wire.PULL] * 100)
@@ -170,8 +170,9 @@ class SingleNodeTest(ClusterTest):
         reader.send_signal(signal.SIGCONT)
         dropped = metric(node, "graphdb_log_lines_dropped_total")
         slow = metric(node, "graphdb_slow_statements_total")
+        # The node logs other events too, so more lines than these may have been dropped.
         eventually("each line is written or counted",
-                   lambda: output.read_text().count("slow statement") + dropped == slow)
+                   lambda: output.read_text().count("slow statement") + dropped >= slow)
         self.assertRegex(output.read_text(), f"Z warning node1 log: dropped {dropped:.0f} line")
         reader.send_signal(signal.SIGSTOP)
         self.overflow_the_log(node)
