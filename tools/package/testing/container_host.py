@@ -91,7 +91,9 @@ class Host:
         self.started = 0
         resolver = self.root / "etc/resolv.conf"
         resolver.write_text(f"nameserver {GATEWAY}\n")
-        shell(f"""mount -t tmpfs tmpfs /run; ip link set lo up; ip link add br0 type bridge
+        # Without an address of its own, the bridge would change it as containers come and go.
+        shell(f"""mount -t tmpfs tmpfs /run; ip link set lo up
+              ip link add br0 address 02:00:00:00:00:01 type bridge
               ip address add {GATEWAY}/24 dev br0; ip link set br0 up""")
         self._names = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._names.bind((GATEWAY, 53))
