@@ -250,10 +250,21 @@ TEST(PeerLinkTest, ALearnedAddressIsUsedOnlyIfItsNodeHasTheKey) {
   TransportCounters counters;
   const std::string named = absl::StrCat("b.test:", ports.port(1));
   std::atomic<int> guesses = 0;
+  // The first attempt by name gets no answer, and the later ones are refused.
+  const int silent = socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in bound{};
+  bound.sin_family = AF_INET;
+  bound.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t bytes = sizeof bound;
+  ASSERT_EQ(bind(silent, reinterpret_cast<sockaddr*>(&bound), bytes), 0);
+  ASSERT_EQ(listen(silent, 4), 0);
+  ASSERT_EQ(getsockname(silent, reinterpret_cast<sockaddr*>(&bound), &bytes), 0);
   const auto make_channel = [&](const std::string& address, const std::string& tls_host) {
     guesses += address != named;
     EXPECT_EQ(tls_host, address == named ? "" : "b.test");
-    return grpc::CreateChannel(address == named ? ports.address(2) : address,
+    const std::string resolved =
+        guesses == 0 ? absl::StrCat("127.0.0.1:", ntohs(bound.sin_port)) : ports.address(2);
+    return grpc::CreateChannel(address == named ? resolved : address,
                                grpc::InsecureChannelCredentials());
   };
   PeerTrust trust("a", "");
@@ -272,6 +283,7 @@ TEST(PeerLinkTest, ALearnedAddressIsUsedOnlyIfItsNodeHasTheKey) {
   thread.join();
   loop.DropAll();
   link->Stop();
+  close(silent);
 }
 
 TEST(GrpcNetworkTest, APortInUseIsSaid) {

@@ -16,6 +16,7 @@ namespace graphdb::prod {
 namespace {
 
 constexpr size_t kErrorsPerOutageMax = 4;
+constexpr Duration kWaitForName = Duration::Seconds(1);
 
 bool HasHostName(const std::string& address) {
   const std::string host = HostOfPeer(address);
@@ -135,6 +136,25 @@ void PeerLink::Direct(const std::string& address, bool dormant) {
   if (!dormant) Connect();
 }
 
+void PeerLink::NoteSource(std::weak_ptr<const std::string> host) {
+  source_ = std::move(host);
+  source_is_new_ = true;
+  LimitWaitForName();
+}
+
+// A name server that does not answer holds an attempt for more than a minute. Only one attempt is
+// ended for each source, so that a slow name still works where the source does not.
+void PeerLink::LimitWaitForName() {
+  const bool waits = attempt_ != nullptr && !connected_ && learned_address_.empty();
+  if (!waits || !source_is_new_ || source_.expired() || !HasHostName(address_)) return;
+  auto end = [self = weak_from_this(), pending = attempt_->weak_from_this()] {
+    const std::shared_ptr<PeerLink> link = self.lock();
+    const std::shared_ptr<Attempt> attempt = pending.lock();
+    if (link != nullptr && attempt != nullptr && !link->connected_) attempt->Cancel();
+  };
+  options_.loop->After(kWaitForName, "rpc.name", std::move(end));
+}
+
 void PeerLink::ProveAgain() {
   if (attempt_ == nullptr) return;
   attempt_->Prove();
@@ -154,6 +174,8 @@ void PeerLink::Connect() {
   const auto attempt = std::make_shared<Attempt>(shared_from_this());
   attempt_ = attempt.get();
   attempt->Begin();
+  if (learned) source_is_new_ = false;
+  LimitWaitForName();
 }
 
 void PeerLink::Send(std::string message) {
@@ -242,7 +264,8 @@ void PeerLink::Ended(const grpc::Status& status) {
     refused_ = was_connected && status.error_code() == grpc::StatusCode::FAILED_PRECONDITION;
   ClearQueue();
   if (stopped_ || dormant_) return;
-  if (informative && !options_.urgent) LogFailure(status, was_connected);
+  const bool withdrawn = !was_connected && status.error_code() == grpc::StatusCode::CANCELLED;
+  if (informative && !withdrawn && !options_.urgent) LogFailure(status, was_connected);
   options_.loop->After(backoff_, "rpc.reconnect", [self = weak_from_this()] {
     if (const std::shared_ptr<PeerLink> link = self.lock()) link->Connect();
   });

@@ -51,7 +51,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void Direct(const std::string& address, bool dormant);
   // The peer has proved the key on a stream from this IP address, which has brackets if it is of
   // IPv6. The pointer expires with that stream.
-  void NoteSource(std::weak_ptr<const std::string> host) { source_ = std::move(host); }
+  void NoteSource(std::weak_ptr<const std::string> host);
   // The cluster key has changed.
   void ProveAgain();
   // The messages of one turn of the loop leave in one frame. Those of an urgent link leave at once.
@@ -66,6 +66,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Takes what goes into the next write; false where nothing waits.
   bool TakeBatch(v1::PeerBatch* batch);
   void Connect();
+  void LimitWaitForName();
   void Flush();
   void FlushAtEndOfTurn();
   void Welcomed();
@@ -78,6 +79,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::weak_ptr<const std::string> source_;
   std::string learned_address_;  // of the last attempt; empty if that went to `address_`
   bool name_failed_ = false;     // The last attempt went to `address_`, and was not welcomed.
+  bool source_is_new_ = false;   // No attempt has gone to `source_` yet.
   bool dormant_ = false;
   std::unique_ptr<v1::PeerService::Stub> stub_;  // the last attempt's
   std::deque<std::string> queue_;
