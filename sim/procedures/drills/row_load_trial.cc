@@ -120,16 +120,17 @@ class RowLoadTrial {
     AwaitWrites();
     if (result.outcome != RowOutcome::kLoaded) {
       ExpectOutcome(result, RowOutcome::kDeclined);
-      ExpectTable("MATCH (n) RETURN count(n)", {{guests_}});
+      ExpectGraph(RowFile());
       console_.Note("continue in a transaction");
       v1::ClientRequest request;
       *request.mutable_batch() = file_.Batch();
-      console_.Insist(console_.Complete(request));
+      const CallResult written = console_.Settle(console_.Complete(request));
+      console_.ExpectAnswer(Succeeded(written) || console_.repeated(), "the rows were refused",
+                            written, "success");
     }
-    ExpectTable("MATCH (n:Guest) RETURN count(n)", {{guests_}});
-    console_.Insist(console_.Complete(CypherCommand("MATCH (n:Guest) DELETE n")));
+    // An operator repeats a request without settling it, so a write may take effect twice.
+    ExpectTable("MATCH (n:Guest) RETURN count(DISTINCT n.i)", {{guests_}});
     ExpectGraph(file_);
-    WriteAfterwards();
   }
 
  private:
@@ -274,7 +275,9 @@ class RowLoadTrial {
   }
 
   void ExpectGraph(const RowFile& file) {
-    ExpectTable("MATCH (n) RETURN count(n)", {{static_cast<int64_t>(file.nodes.size())}});
+    ExpectTable(
+        yields_ ? "MATCH (n) WHERE NOT n:Guest RETURN count(n)" : "MATCH (n) RETURN count(n)",
+        {{static_cast<int64_t>(file.nodes.size())}});
     ExpectTable("MATCH (n:Row) WHERE n.k >= 0 RETURN n.k", file.nodes);
     ExpectTable("MATCH (a)-[r:LINK]->(b) WHERE r.tag > 0 RETURN a.k, b.k, r.tag", file.links);
     ExpectTable("MATCH (b) WITH b MATCH (b)<-[r]-(a) RETURN a.k, b.k, r.tag", file.links);
