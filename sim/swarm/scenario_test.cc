@@ -229,7 +229,7 @@ TEST(ScenarioTest, RefusesWhatWouldBeHalfRead) {
                            "at 5s pause node1 2s forever\n",
                            "at 5s upgrade\n",
                            "at 5s downgrade node1 soon\n",
-                           "version 12\n",
+                           "version 13\n",
                            "disk\n",
                            "disk stall=5\n",
                            "disk speed=5\n",
