@@ -182,7 +182,7 @@ Task<absl::Status> BeginChainOrWait(const Context& context, v1::MetaStateView me
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<NextChain> next,
                               co_await FindNextChain(context, meta, shards));
   if (next.has_value()) {
-    const v1::BackupState before = meta.backup();
+    const v1::BackupState& before = meta.backup();
     const Edit begin = [&](const v1::MetaStateView&, v1::BackupState* state) {
       BeginAtSwitch(*next, before, state);
       return absl::OkStatus();
@@ -204,7 +204,7 @@ Task<absl::Status> WaitIfFollower(const Context& context, v1::MetaStateView meta
 }
 
 Task<absl::Status> EndChain(const Context& context, v1::MetaStateView meta, std::string why) {
-  const v1::BackupState before = meta.backup();
+  const v1::BackupState& before = meta.backup();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies shards, co_await ReadShards(context));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<NextChain> next,
                               co_await FindNextChain(context, meta, shards));
