@@ -183,8 +183,8 @@ TEST_F(FileSetTest, AColumnWithoutANameIsSkippedWithANote) {
   EXPECT_EQ(Read(",id,name\n0,1,Ann\n1,2,Bob\n", ",src,dst\n0,2,1\n"),
             "1:{id: 1, name: 'Ann'} 2:{id: 2, name: 'Bob'} 2-R-1{}");
   EXPECT_THAT(summary_.notes[0], HasSubstr("n.csv: skipped column 1, which has no name"));
-  EXPECT_EQ(Read(":ID,\"\",s,\n1,x,a,y\n2,,b\n"), "1:{s: 'a'} 2:{s: 'b'}");
-  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("column 2"), HasSubstr("column 4")));
+  EXPECT_EQ(Read(":ID,\"\",s,t,\n1,x,a,,y\n2,,b,\n"), "1:{s: 'a'} 2:{s: 'b'}");
+  EXPECT_THAT(summary_.notes, ElementsAre(HasSubstr("column 2"), HasSubstr("column 5")));
 }
 
 TEST_F(FileSetTest, AnIntegerMayHaveZerosAfterItsPoint) {
@@ -318,6 +318,7 @@ TEST_F(FileSetTest, ErrorsNameFileLineColumnAndValue) {
       {":ID,s\n,x\n", "expected the node's id"},
       {"a,b\n1\n", "line 2, column 2 (b): the row ends after '1'"},
       {"a,b\n1,2,3\n", "line 2, column 3: got '3', but the header has 2 columns"},
+      {"Who,,What,\nid,name,x,y\n", "remove any lines above the header"},
       {"Title,\n1,2\n", "remove any lines above the header"},
       {"n:int\n1.5\n", "expected an integer"},
       {"n:int\n1.000\n", "expected an integer"},

@@ -265,11 +265,12 @@ absl::StatusOr<std::vector<Column>> ParseHeader(const Row& row, const HeaderOpti
     if (!annotated.ok()) return InColumn(i, columns[i], annotated.status());
     plain = plain && !*annotated;
   }
-  // A single name above wider rows is more likely a title, so their other values are an error.
+  // A row with as many gaps as names is more likely a title or a row of headings than a header, so
+  // a value to the right of its last name is an error.
   const auto named = [](const Column& column) { return column.role != Role::kUnnamed; };
-  while (absl::c_count_if(columns, named) <= 1 && columns.size() > 1 && !named(columns.back())) {
-    columns.pop_back();
-  }
+  const bool sparse =
+      columns.end() - absl::c_find_if(columns, named) >= 2 * absl::c_count_if(columns, named);
+  while (sparse && columns.size() > 1 && !named(columns.back())) columns.pop_back();
   CompleteHeader(options, plain, &columns);
   GRAPHDB_RETURN_IF_ERROR(CheckColumns(columns, options));
   return columns;
