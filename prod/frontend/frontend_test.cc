@@ -30,6 +30,10 @@ struct Ports : env::Clock, env::Workers, env::EventLog, ClientService::Origin {
     jobs.emplace_back(std::move(work), std::move(done));
     ++checks;
   }
+  void RunFor(Owner /*owner*/, const char* kind, Job work, Job done) override {
+    Run(Lane::kStatement, kind, std::move(work), std::move(done));
+  }
+  void SetPriorities(Priorities /*priorities*/) override {}
   bool SliceIsOver() override { return false; }
   bool Pause(absl::FunctionRef<bool()> wanted) override { return wanted(); }
   size_t threads() const override { return 1; }
