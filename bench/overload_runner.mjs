@@ -3,6 +3,7 @@
 //   node overload_runner.mjs BOLT_ADDRESS CLIENTS SECONDS STATEMENT EXPLICIT
 //
 // Prints the answers per second. EXPLICIT is 1 for explicit transactions, and 0 for auto-commit.
+// A # in the statement is replaced by a serial number.
 import { createRequire } from 'node:module';
 
 const neo4j = createRequire(`${process.cwd()}/`)('neo4j-driver');
@@ -12,11 +13,13 @@ const driver = neo4j.driver(`bolt://${address}`, undefined,
 const config = { timeout: 2000 };
 const end = performance.now() + 1000 * Number(seconds);
 let answers = 0;
+let serial = 0;
 
 async function ask(session) {
-  if (explicit !== '1') return session.run(statement, {}, config);
+  const text = statement.replace('#', ++serial);
+  if (explicit !== '1') return session.run(text, {}, config);
   const transaction = session.beginTransaction(config);
-  await transaction.run(statement);
+  await transaction.run(text);
   return transaction.commit();
 }
 

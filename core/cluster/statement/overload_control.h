@@ -1,7 +1,8 @@
 // OverloadControl: chooses the statements that get the workers when there is too much work (rule
 // W3). With equal shares, all statements would advance and none would end before its timeout.
 //
-// A statement is *heavy* once it has used up a time slice. The workers are *overloaded* while more
+// A statement is *heavy* once it has used up a time slice, and is taken for heavy while it waits at
+// the WorkerGate. The workers are *overloaded* while more
 // heavy statements compute than they can run, and one of them has used a quarter of its timeout.
 // Then a few are preferred until they end, and the other heavy ones are deferred.
 //
@@ -36,6 +37,7 @@ class OverloadControl {
   };
 
   env::Workers::Priorities Choose(std::vector<Heavy> statements, size_t threads, Instant now);
+  bool IsPreferred(env::Workers::Owner owner) const { return preferred_since_.contains(owner); }
   // Returns whether the statement was preferred, so that another one can take its place.
   bool NoteEnd(env::Workers::Owner owner, const TimeLimit& limit, Instant now);
 

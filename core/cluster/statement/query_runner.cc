@@ -196,7 +196,7 @@ Task<absl::Status> QueryRun::Yield() {
   }
   if (status.ok()) status = NoticeDiscard();
   co_await statement_.ToWorker();
-  co_return status;
+  co_return status.ok() ? statement_.stopped_before_job() : status;
 }
 
 Task<absl::Status> QueryRun::Sleep(Duration duration) {

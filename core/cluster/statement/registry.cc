@@ -1,6 +1,7 @@
 #include "core/cluster/statement/registry.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -56,10 +57,10 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
   client.number = ++last_number_;
-  const auto entry = std::make_shared<Entry>(env_, budget_, options_, std::move(client));
+  client.text = request.has_begin() ? "BEGIN" : Shortened(request.query().text());
+  const auto entry = std::make_shared<Entry>(env_, budget_, gate_, options_, std::move(client));
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();
-  entry->text = entry->is_begin ? "BEGIN" : Shortened(request.query().text());
   entry->started = env_.clock.Monotonic();
   if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
   ArmTimeout(entry, request);
@@ -174,7 +175,8 @@ void Registry::Prioritize() {
   std::vector<OverloadControl::Heavy> heavy;
   for (const auto& [number, entry] : entries_) {
     const Statement& statement = entry->statement;
-    if (!statement.is_heavy()) continue;
+    if (!statement.is_heavy() && !statement.waits_at_gate() && !overload_.IsPreferred(number))
+      continue;
     if (statement.stopped().ok()) {
       entry->limit = statement.time_limit();
       heavy.push_back({number, entry->limit, statement.jobs()});
@@ -184,13 +186,26 @@ void Registry::Prioritize() {
   }
   env::Workers::Priorities chosen =
       overload_.Choose(std::move(heavy), env_.workers->threads(), now);
-  if (chosen == priorities_) return;
+  if (chosen.preferred.empty() && priorities_.preferred.empty()) return;
   GRAPHDB_COVER("statement.overload");
   priorities_ = std::move(chosen);
+  ApplyPriorities();
+}
+
+// A statement that later passes the gate has the normal priority, because it may be short.
+void Registry::ApplyPriorities() {
+  env::Workers::Priorities of_jobs{priorities_.preferred, {}};
+  std::set<std::string> heavy_texts;
   for (const auto& [number, entry] : entries_) {
-    entry->statement.SetDeferred(std::ranges::binary_search(priorities_.deferred, number));
+    Statement& statement = entry->statement;
+    statement.SetDeferred(std::ranges::binary_search(priorities_.deferred, number));
+    if (statement.is_deferred() && !statement.waits_at_gate()) of_jobs.deferred.push_back(number);
+    if (statement.is_heavy() && !priorities_.preferred.empty())
+      heavy_texts.insert(statement.text());
+    if (overload_.IsPreferred(number)) gate_.Open(statement);
   }
-  env_.workers->SetPriorities(priorities_);
+  env_.workers->SetPriorities(std::move(of_jobs));
+  gate_.SetHeavyTexts(std::move(heavy_texts));
 }
 
 // An error's message may quote a parameter, so the line has only its reason.
@@ -207,7 +222,8 @@ void Registry::LogIfSlow(Entry& entry) {
                                                  : v1::ErrorReason_Name(outcome.reason());
   env_.log.Log(env::LogLevel::kWarning, "query",
                absl::StrCat("slow statement ", IdOf(entry), ": ", took.milliseconds(), " ms, ",
-                            entry.statement.memory().peak(), " bytes, ", ending, ": ", entry.text));
+                            entry.statement.memory().peak(), " bytes, ", ending, ": ",
+                            entry.statement.text()));
 }
 
 void Registry::ArmSweep() {
@@ -247,7 +263,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
     const int64_t elapsed_ms = (now - entry->started).milliseconds();
     v1::RunningStatement* const shown = list.add_statements();
     shown->set_id(IdOf(*entry));
-    shown->set_text(entry->text);
+    shown->set_text(entry->statement.text());
     shown->set_user(entry->statement.user());
     shown->set_status(StatusOf(entry->statement));
     shown->set_started_unix_ms(now_unix_ms - elapsed_ms);

@@ -49,13 +49,13 @@ class Registry {
 
  private:
   struct Entry {
-    Entry(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Statement::Client client)
-        : statement(env, budget, options, std::move(client)) {}
+    Entry(env::Env& env, MemoryBudget& budget, WorkerGate& gate, const NodeOptions& options,
+          Statement::Client client)
+        : statement(env, budget, gate, options, std::move(client)) {}
 
     Statement statement;
     bool is_query = false;
     bool is_begin = false;
-    std::string text;  // shortened
     Instant started;
     env::TimerId timer = env::kNoTimer;
     uint32_t timeout_ms = 0;
@@ -76,6 +76,7 @@ class Registry {
   void Finish(const EntryRef& entry, v1::ClientResponse response);
   void LogIfSlow(Entry& entry);
   void Prioritize();
+  void ApplyPriorities();
   void ArmSweep();
   void Sweep();
   std::string IdOf(const Entry& entry) const;
@@ -84,11 +85,12 @@ class Registry {
   const NodeOptions& options_;
   env::Env& env_;
   MemoryBudget budget_;
+  WorkerGate gate_;
   std::map<uint64_t, EntryRef> entries_;  // by number
   std::deque<EntryRef> waiting_;
   MemoryQueue memory_queue_;
   OverloadControl overload_;
-  env::Workers::Priorities priorities_;  // that the workers have
+  env::Workers::Priorities priorities_;  // including those that wait at the gate
   uint64_t last_number_;
   bool sweep_armed_ = false;
   bool admitting_ = false;

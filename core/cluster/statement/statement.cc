@@ -19,8 +19,9 @@ constexpr Duration kHeavyWork = Duration::Milliseconds(5);
 
 }  // namespace
 
-Statement::Statement(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Client client)
-    : env_(env), options_(options), client_(std::move(client)), memory_(budget) {
+Statement::Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate,
+                     const NodeOptions& options, Client client)
+    : env_(env), gate_(gate), options_(options), client_(std::move(client)), memory_(budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
   batches_.set_incomplete(client_.retry);
@@ -32,6 +33,30 @@ void Statement::Move(std::coroutine_handle<> coroutine) {
     return;
   }
   GRAPHDB_COVER("statement.moved_to_worker");
+  if (std::exchange(has_entered_gate_, true)) return ResumeOnWorker(coroutine);
+  first_job_ = coroutine;
+  gate_.Enter(*this);
+}
+
+void Statement::BeginFirstJob() {
+  GRAPHDB_CHECK(waits_at_gate());
+  ResumeOnWorker(std::exchange(first_job_, nullptr));
+}
+
+void Statement::LeaveGate() {
+  if (has_entered_gate_ && !std::exchange(has_left_gate_, true)) gate_.Leave();
+}
+
+void Statement::NoteHeavy() {
+  is_heavy_ = true;
+  // This may run inside Workers::Pause, which forbids starting a job.
+  if (has_entered_gate_ && !std::exchange(has_left_gate_, true)) {
+    env_.scheduler.Post("statement.left_gate", [gate = &gate_] { gate->Leave(); });
+  }
+}
+
+void Statement::ResumeOnWorker(std::coroutine_handle<> coroutine) {
+  stopped_before_job_ = stopped();
   memory_bytes_on_loop_ = memory_.bytes();
   on_worker_ = true;
   RunJob(
@@ -44,6 +69,7 @@ void Statement::Move(std::coroutine_handle<> coroutine) {
       [this] {
         GRAPHDB_CHECK(returning_ != nullptr) << "a statement on a worker waited for something else";
         on_worker_ = false;
+        LeaveGate();
         if (worked_ >= kHeavyWork) NoteHeavy();
         std::exchange(returning_, nullptr).resume();
       });
@@ -213,6 +239,7 @@ void Statement::Stop(absl::StatusCode code, v1::ErrorReason reason, const std::s
     GRAPHDB_COVER("statement.write_stopped");
     Answer(ErrorResponse(code, reason, absl::StrCat(subject, what, "; it had no effect")));
   }
+  gate_.Open(*this);
   if (on_stop_ != nullptr) std::exchange(on_stop_, nullptr)();
 }
 

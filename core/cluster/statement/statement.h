@@ -22,6 +22,7 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/overload_control.h"
+#include "core/cluster/statement/worker_gate.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/env/workers.h"
@@ -41,7 +42,8 @@ class Statement {
     std::string user = {};
     bool in_batches = false;  // the statement commits transactions of its own
     bool wants_progress = false;
-    uint64_t number = 0;  // rises with each request of the node
+    uint64_t number = 0;    // rises with each request of the node
+    std::string text = {};  // shortened
   };
 
   class Hop {
@@ -58,7 +60,8 @@ class Statement {
     const bool to_worker_;
   };
 
-  Statement(env::Env& env, MemoryBudget& budget, const NodeOptions& options, Client client);
+  Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate, const NodeOptions& options,
+            Client client);
 
   // Own thread.
   Hop ToWorker() { return {*this, true}; }
@@ -75,13 +78,19 @@ class Statement {
   int64_t WallUnixMilliseconds() const { return env_.clock.WallUnixMilliseconds(); }
 
   uint64_t number() const { return client_.number; }
+  const std::string& text() const { return client_.text; }
 
   // Runs a job of the statement on a worker.
   void RunJob(const char* kind, env::Workers::Job work, env::Workers::Job done);
-  size_t jobs() const { return jobs_; }
+  // Includes a first job that waits at the gate.
+  size_t jobs() const { return jobs_ + (waits_at_gate() ? 1 : 0); }
+  bool waits_at_gate() const { return first_job_ != nullptr; }
+  void BeginFirstJob();
+  // As stopped() was when the running job was submitted. Own thread.
+  const absl::Status& stopped_before_job() const { return stopped_before_job_; }
   // Whether it has used up a time slice of a worker.
   bool is_heavy() const { return is_heavy_; }
-  void NoteHeavy() { is_heavy_ = true; }
+  void NoteHeavy();
   bool is_deferred() const { return is_deferred_; }
   void SetDeferred(bool deferred);
 
@@ -151,9 +160,12 @@ class Statement {
  private:
   void ExplainBatches(v1::ErrorInfo* error) const;
   void Move(std::coroutine_handle<> coroutine);
+  void ResumeOnWorker(std::coroutine_handle<> coroutine);
+  void LeaveGate();
   void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
 
   env::Env& env_;
+  WorkerGate& gate_;
   const NodeOptions& options_;
   Client client_;
   Reservation memory_;
@@ -172,7 +184,11 @@ class Statement {
   bool on_worker_ = false;             // written on the loop only
   std::coroutine_handle<> returning_;  // set by the worker, resumed on the loop
   uint64_t memory_bytes_on_loop_ = 0;
-  Duration worked_;  // on workers; own thread
+  Duration worked_;                    // on workers; own thread
+  std::coroutine_handle<> first_job_;  // while it waits at the gate
+  bool has_entered_gate_ = false;
+  bool has_left_gate_ = false;
+  absl::Status stopped_before_job_;
   size_t jobs_ = 0;
   bool is_heavy_ = false;
   bool is_deferred_ = false;
