@@ -11,6 +11,8 @@ const [address, clients, seconds, statement, explicit] = process.argv.slice(2);
 const driver = neo4j.driver(`bolt://${address}`, undefined,
   { maxConnectionPoolSize: Number(clients), telemetryDisabled: true });
 const config = { timeout: 2000 };
+// The connections are made before the time begins.
+await Promise.all(Array.from({ length: Number(clients) }, () => driver.executeQuery('RETURN 1')));
 const end = performance.now() + 1000 * Number(seconds);
 let answers = 0;
 let serial = 0;

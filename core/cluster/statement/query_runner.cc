@@ -362,7 +362,12 @@ txn::AsyncOr<std::string> QueryRun::Execute(txn::GraphTransaction& transaction,
   statement::ReturnedNodes returned(results_);
   const bool lists_nodes = on_image && transaction.validates_reads() && !plan_->is_repeatable();
   cypher::RowSink& sink = lists_nodes ? static_cast<cypher::RowSink&>(returned) : results_;
-  if (may_block) co_await statement_.ToWorker();
+  const bool skips_loop =
+      !plan_->is_system() && !batches_.has_value() && statement_.is_expected_at_gate();
+  if (may_block || skips_loop) {
+    co_await statement_.ToWorker();
+    GRAPHDB_CO_RETURN_IF_ERROR(statement_.stopped_before_job());
+  }
   absl::StatusOr<cypher::QuerySummary> summary =
       co_await cypher::Execute(plan, parameters_, *graph, sink, std::move(options));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));

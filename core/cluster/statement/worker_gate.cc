@@ -12,6 +12,11 @@ constexpr size_t kFirstJobsPerThread = 8;
 
 }  // namespace
 
+bool WorkerGate::Expects(const std::string& text) const {
+  return heavy_texts_.contains(text) ||
+         (!waiting_.empty() && waiting_.rbegin()->second->text() == text);
+}
+
 void WorkerGate::Enter(Statement& statement) {
   waiting_.emplace(statement.number(), &statement);
   if (!statement.stopped().ok()) Open(statement);

@@ -21,6 +21,8 @@ class Statement;
 
 class WorkerGate {
  public:
+  // Whether a statement with this text will probably wait here, so that work before it is wasted.
+  bool Expects(const std::string& text) const;
   // Calls statement.BeginFirstJob(), now or later.
   void Enter(Statement& statement);
   // Lets the statement pass at once if it is waiting.
