@@ -3,7 +3,7 @@
 //   node overload_runner.mjs BOLT_ADDRESS CLIENTS SECONDS STATEMENT EXPLICIT
 //
 // Prints the answers per second. EXPLICIT is 1 for explicit transactions, and 0 for auto-commit.
-// A # in the statement is replaced by a serial number.
+// A # in the statement is replaced by a serial number, in letters.
 import { createRequire } from 'node:module';
 
 const neo4j = createRequire(`${process.cwd()}/`)('neo4j-driver');
@@ -18,7 +18,7 @@ let answers = 0;
 let serial = 0;
 
 async function ask(session) {
-  const text = statement.replace('#', ++serial);
+  const text = statement.replace('#', String(++serial).replace(/./g, (digit) => 'abcdefghij'[digit]));
   if (explicit !== '1') return session.run(text, {}, config);
   const transaction = session.beginTransaction(config);
   await transaction.run(text);

@@ -1,8 +1,8 @@
 // WorkerShares: divides the workers' time for statements among the priorities of env::Workers.
 //
 // Invariants:
-//   1. While all priorities have waiting jobs, preferred statements get eight tenths of the time,
-//      and normal and deferred ones a tenth each.
+//   1. While all priorities have waiting jobs, preferred statements get 90 % of the time, normal
+//      ones 7.5 % and deferred ones 2.5 %.
 //   2. A priority without waiting jobs leaves its time to the others, and saves up at most kCredit.
 //
 // Not thread-safe.
@@ -47,11 +47,11 @@ class WorkerShares {
   }
 
   void Charge(Priority priority, Duration time) {
-    used_[priority] = used_[priority] + time * (priority == kPreferred ? 1 : kPreferredWeight);
+    used_[priority] = used_[priority] + time * kCosts[priority];
   }
 
  private:
-  static constexpr int64_t kPreferredWeight = 8;
+  static constexpr std::array<int64_t, kPriorityCount> kCosts = {1, 12, 36};  // of the same time
   static constexpr Duration kCredit = Duration::Milliseconds(40);
   // A single job that never pauses must not shut its priority out for long.
   static constexpr Duration kDebtMax = Duration::Milliseconds(400);

@@ -91,7 +91,7 @@ TEST(ThreadPoolTest, NewPrioritiesApplyToQueuedJobs) {
   EXPECT_EQ(order, "pnd");
 }
 
-TEST(WorkerSharesTest, PreferredStatementsGetEightTenths) {
+TEST(WorkerSharesTest, PreferredStatementsGetNineTenths) {
   env::WorkerShares shares;
   std::array<int, env::WorkerShares::kPriorityCount> slices{};
   for (int i = 0; i < 1000; ++i) {
@@ -99,7 +99,7 @@ TEST(WorkerSharesTest, PreferredStatementsGetEightTenths) {
     shares.Charge(next, ThreadPool::kSlice);
     ++slices[next];
   }
-  EXPECT_EQ(slices, (std::array{800, 100, 100}));
+  EXPECT_EQ(slices, (std::array{900, 75, 25}));
   EXPECT_EQ(shares.Next({false, false, true}), env::WorkerShares::kDeferred);
   EXPECT_EQ(shares.Next({false, false, false}), std::nullopt);
 }

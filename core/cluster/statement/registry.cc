@@ -205,7 +205,7 @@ void Registry::ApplyPriorities() {
     if (overload_.IsPreferred(number)) gate_.Open(statement);
   }
   env_.workers->SetPriorities(std::move(of_jobs));
-  gate_.SetHeavyTexts(std::move(heavy_texts));
+  gate_.SetHeavyTexts(heavy_texts);
 }
 
 // An error's message may quote a parameter, so the line has only its reason.

@@ -4,7 +4,7 @@
 // Invariants:
 //   1. Without overload, statements pass in the order of their arrival.
 //   2. Under overload, the newest passes first, because the older ones may have no time left. One
-//      with the text of a heavy statement passes only through Open.
+//      with the text of a heavy statement, apart from digits, passes only through Open.
 //
 // Deterministic thread only.
 #pragma once
@@ -30,15 +30,20 @@ class WorkerGate {
   // Its first job has ended or paused.
   void Leave();
   // The set is empty without overload.
-  void SetHeavyTexts(std::set<std::string> texts);
+  void SetHeavyTexts(const std::set<std::string>& texts);
 
  private:
+  struct Waiter {
+    Statement* statement = nullptr;
+    std::string text;  // without digits, as are the heavy ones
+  };
+
   // The statement that passes next, or null.
   Statement* Next() const;
   void Advance();
 
-  std::map<uint64_t, Statement*> waiting_;  // by their numbers
-  size_t passed_ = 0;                       // and not left
+  std::map<uint64_t, Waiter> waiting_;  // by their numbers
+  size_t passed_ = 0;                   // and not left
   std::set<std::string> heavy_texts_;
 };
 
