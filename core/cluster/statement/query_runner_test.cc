@@ -316,8 +316,12 @@ constexpr char kHoldsMemory[] =
 TEST_F(StatementTest, StatementsThatFitAloneTakeTurns) {
   options_.memory_budget_bytes = 8u << 20;
   for (int i = 0; i < 6; ++i) Ask(WithText(Query(kHoldsMemory), std::string(80'000, 'x')));
-  EXPECT_GT(gateway().work().waiting_to_run_again + gateway().work().waiting_for_memory, 0u);
-  Run(4000);
+  bool has_waited = false;
+  for (int ms = 0; ms < 4000; ++ms) {
+    Run(1);
+    has_waited |= gateway().work().waiting_to_run_again > 0;
+  }
+  EXPECT_TRUE(has_waited);
   for (const Client& client : clients_) {
     ASSERT_EQ(client.Rows(), 1u) << client.error().message();
     EXPECT_EQ(client.responses[0].rows().rows(0).values(0).int_value(), 16 * 30000);
@@ -340,9 +344,11 @@ TEST_F(StatementTest, WaitingStatementsDoNotWaitForEachOther) {
 
 TEST_F(StatementTest, MemoryThatIsNotFreedGivesATransientError) {
   options_.memory_budget_bytes = 8u << 20;
-  Client& hoarder = Ask(WithText(Query(kManyRows), std::string(650'000, 'x')), /*reads=*/false);
-  const Client& crowded = Ask(WithText(Query(kHoldsMemory), std::string(120'000, 'x')));
+  Client& hoarder = Ask(WithText(Query(kManyRows), std::string(500'000, 'x')), /*reads=*/false);
+  Run(100);
+  const Client& crowded = Ask(WithText(Query(kHoldsMemory), std::string(140'000, 'x')));
   Run(4000);
+  ASSERT_EQ(Show().statements_size(), 2) << hoarder.error().message() << crowded.error().message();
   EXPECT_EQ(Show().statements(1).status(), "Waiting for memory");
   Run(2000);
   EXPECT_EQ(crowded.error().reason(), v1::UNAVAILABLE_SHARD) << crowded.error().message();

@@ -182,7 +182,10 @@ TEST_F(RowLoadTest, ALoadThatCannotContinueIsRemoved) {
   batches_left_ = 2;
   failure_ = absl::InvalidArgumentError("refused");
   EXPECT_EQ(Load(Ring()).outcome, LoadOutcome::kFailed);
-  EXPECT_EQ(steps_.back(), v1::ImportRequest::kAbortRun);
+  // The last request only asks whether a client's write was the cause.
+  ASSERT_GE(steps_.size(), 2u);
+  EXPECT_EQ(steps_[steps_.size() - 2], v1::ImportRequest::kAbortRun);
+  EXPECT_EQ(steps_.back(), v1::ImportRequest::kInspect);
 }
 
 TEST_F(RowLoadTest, TheFirstRepeatedValueIsNamed) {
