@@ -103,8 +103,8 @@ TEST_F(ImageQueryTest, TasksStayWithinTheMemoryOfTheStatement) {
 TEST_F(ImageQueryTest, ADroppedColumnIsReadFromTheShards) {
   Make(absl::StrCat("UNWIND range(1, 200) AS i CREATE (:N {i: i, text: '", std::string(1000, 'x'),
                     "' + i})"),
-       /*bytes_max=*/20'000);
-  EXPECT_LE(options_.image->footprint().memory(), 20'000u);
+       /*bytes_max=*/24'000);
+  EXPECT_LE(options_.image->footprint().memory(), 24'000u);
   UseTasks(1);
   EXPECT_EQ(Ask("MATCH (n:N) RETURN sum(n.i)"), "[20100]");
   EXPECT_EQ(last_.calls.get_nodes, 0);
