@@ -118,7 +118,7 @@ std::string NodeAdvice(const v1::MetaStateView& meta, const std::vector<NodeRepo
   }
   if (!all.down.contains(name) && !all.awaited.contains(name)) return "";
   if (shard::FindMember(meta, node) == nullptr) {
-    const std::string start = absl::StrCat("Start ", name, ", so that it receives its replicas.");
+    std::string start = absl::StrCat("Start ", name, ", so that it receives its replicas.");
     if (!CanDrain(meta, nodes, node)) return start;
     return absl::StrCat(start, " If it is not wanted any more, run `graphdb-cli node remove ", name,
                         "`.");

@@ -195,8 +195,7 @@ absl::Status RowConverter::ParseValue(const Row& row, size_t index, v1::Value* v
   const bool json = column.from_apoc && (column.array || column.type != Type::kString) &&
                     absl::StartsWith(row[index], "[");
   const auto parse = column.array && !json ? ParseArrayCell : ParseCell;
-  const absl::Status status =
-      parse(row[index], json ? Type::kList : column.type, options_[index], value);
+  absl::Status status = parse(row[index], json ? Type::kList : column.type, options_[index], value);
   if (status.ok()) return status;
   return Error(row, index, absl::StrCat(status.message(), NullAdvice(row[index])));
 }
