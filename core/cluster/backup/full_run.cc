@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -14,6 +15,7 @@
 #include "core/base/threshold.h"
 #include "core/cluster/control/past.h"
 #include "core/cluster/control/schema_definitions.h"
+#include "core/cluster/control/shard_control.h"
 #include "core/cluster/control/standing_hold.h"
 #include "core/env/workers.h"
 #include "core/shard/cluster_version.h"
@@ -119,8 +121,26 @@ Task<absl::Status> FullRun::Open() {
   GRAPHDB_CO_RETURN_IF_ERROR(file_->Begin(HeaderOf(meta), writer_.data()));
   source_.emplace(context_, std::move(map), at, run_.cursor());
   if (any_role_) source_->ReadInAnyRole();
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckGraphIsKept());
   if (run_.full().parts() > 0) co_return co_await Resume();
   co_return absl::OkStatus();
+}
+
+// The backfill of a follower removes its graph, and with it every hold on versions. What the shards
+// answer from then on is no longer the graph of this snapshot, even if the backfill never ends.
+Task<absl::Status> FullRun::CheckGraphIsKept() {
+  if (!any_role_ || GRAPHDB_MUTANT("rule-B11.notices-backfill")) co_return absl::OkStatus();
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                              co_await control::ControlAll(context_, nothing));
+  const std::string& id = IsAtSwitch() ? backup_hold_.id() : run_.versions_hold();
+  const auto keeps_graph = [&id](const v1::ShardControlReply& shard) {
+    return absl::c_any_of(shard.holds(), [&id](const v1::ShardHold& hold) {
+      return hold.id() == id && hold.keeps_versions_from() != 0;
+    });
+  };
+  if (absl::c_all_of(shards, keeps_graph)) co_return absl::OkStatus();
+  co_return absl::AbortedError("a live migration has replaced the graph of the full snapshot");
 }
 
 Task<absl::Status> FullRun::Resume() {
@@ -234,6 +254,7 @@ Task<absl::Status> FullRun::RecordCheckpoint() {
 }
 
 Task<absl::Status> FullRun::Finish() {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckGraphIsKept());
   GRAPHDB_CO_RETURN_IF_ERROR(file_->Finish(writer_.data()));
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta_));

@@ -47,6 +47,7 @@ class FullRun {
   bool IsAtSwitch() const { return run_.has_catalog(); }
   SnapshotHeader HeaderOf(v1::MetaStateView meta) const;
   Task<absl::Status> Open();
+  Task<absl::Status> CheckGraphIsKept();
   Task<absl::Status> Resume();
   // Computes the checksums of the parts that other nodes have stored.
   Task<absl::Status> ReadBackParts();
