@@ -8,7 +8,8 @@ crashed counts as one failure at least.
 
     report.py --events FILE --bazel-status N [--out DIR] [--note KEY=VALUE]...
 
-Before that line it says how fast the simulator was, where a test ran a campaign.
+Before that line it prints the times of the tests, and the speed of the simulator if a test ran a
+campaign.
 
 With --out: results.xml (JUnit, merged), summary.json, and in plans/TARGET/ the
 files that tests left in TEST_UNDECLARED_OUTPUTS_DIR (failing plans).
@@ -23,6 +24,8 @@ import sys
 import urllib.parse
 import xml.etree.ElementTree as ElementTree
 import zipfile
+
+from times import time_lines
 
 # A test can't know the commit: it would be an input of every test, and no result
 # would ever be cached. Its replay lines end so, and get the commit here.
@@ -187,6 +190,15 @@ def was_cached(result):
     return bool(result.get("cachedLocally") or execution.get("cachedRemotely"))
 
 
+def target_seconds(results):
+    """The elapsed time of each target that ran, summed over its shards."""
+    seconds = {}
+    for (label, _, _), result in sorted(results.items()):
+        if not was_cached(result) and "testAttemptDurationMillis" in result:
+            seconds[label] = seconds.get(label, 0) + int(result["testAttemptDurationMillis"]) / 1000
+    return seconds
+
+
 def count(cases, outcome):
     return sum(case.outcome == outcome for case in cases)
 
@@ -220,6 +232,7 @@ def main():
     commit = notes.get("commit", "unknown")
     name_commit_in_cases(targets, commit)
     summary = summarise(targets, notes)
+    summary["target_seconds"] = target_seconds(results)
     if options.out:
         os.makedirs(options.out, exist_ok=True)
         write_junit(targets, os.path.join(options.out, "results.xml"))
@@ -228,6 +241,8 @@ def main():
         with open(os.path.join(options.out, "summary.json"), "w", encoding="utf-8") as file:
             json.dump(summary, file, indent=2)
             file.write("\n")
+    for row in time_lines(summary["target_seconds"], notes.get("quick") == "1"):
+        print(row)
     for failure in summary["failures"]:
         message = (failure["message"].splitlines() or [""])[0]
         print(f"FAILED {failure['target']} {failure['case']}: {message}")

@@ -4,6 +4,7 @@ of runs as Bazel writes them, with and without results, through report.py."""
 
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -71,7 +72,7 @@ class ReportTest(unittest.TestCase):
     def report_lines(self, bazel_status=0, *arguments):
         path = self.file("events.json", "".join(json.dumps(event) + "\n" for event in self.events))
         run = subprocess.run(
-            [sys.executable, _REPORT, "--events", path, "--bazel-status", str(bazel_status),
+            [sys.executable, "-B", _REPORT, "--events", path, "--bazel-status", str(bazel_status),
              *arguments], capture_output=True, text=True, check=False)
         self.assertEqual(run.stderr, "")
         return run.stdout.splitlines(), run.returncode
@@ -89,6 +90,24 @@ class ReportTest(unittest.TestCase):
             "  per run: 45 simulated s",
             "  wall 2.0 s: 4.5 runs/s",
             "6 passed, 0 failed, 6 skipped"])
+
+    def test_an_exceeded_budget_is_reported_and_fails_nothing(self):
+        self.result("//prod/testing/compat:a_test", _GTEST, testAttemptDurationMillis="2000")
+        self.result("//prod/testing/new:b_test", _GTEST, testAttemptDurationMillis="3000")
+        self.result("//prod/testing:c_test", _GTEST, testAttemptDurationMillis="1000000")
+        self.result("//simple:d_test", _GTEST, testAttemptDurationMillis="1000")
+        self.result("//sim:e_test", _GTEST, testAttemptDurationMillis="9000", cachedLocally=True)
+
+        def rows(*arguments):
+            lines, status = self.report_lines(0, *arguments)
+            self.assertEqual((lines[-1], status), ("10 passed, 0 failed, 10 skipped", 0))
+            return [" ".join(re.sub(r"of +\d+ s", "", line).split()) for line in lines[1:-1]]
+        self.assertEqual(rows(), [
+            "1000 s //prod/testing:c_test", "3 s //prod/testing/new:b_test",
+            "2 s //prod/testing/compat:a_test", "1 s //simple:d_test",
+            "time of the tests that ran, and its budget:", "1 s other folders",
+            "1003 s prod/testing OVER BUDGET", "2 s prod/testing/compat", "1006 s total"])
+        self.assertEqual(rows("--note", "quick=1")[5:], ["1006 s total OVER BUDGET"])
 
     def test_counts_cases_and_skips(self):
         self.result("//a:a_test", _GTEST)
