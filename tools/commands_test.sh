@@ -12,6 +12,7 @@ expect 2 "expected A..B" "$root/tools/test" --seeds 7
 expect 2 "positive number" "$root/tools/test" --plans none
 expect 2 "--only 'nowhere'" "$root/tools/test" --only nowhere
 expect 2 "unknown argument" "$root/tools/test" --fast
+expect 2 "unknown argument 'yes'" "$root/tools/test" --quick yes
 expect 0 "tools/test --only AREA" "$root/tools/test" --help
 expect 2 "unknown argument" "$root/tools/demo" --fast
 expect 0 "--keep" "$root/tools/demo" --help
@@ -113,6 +114,27 @@ expect 0 ",1..2," cat "$tmp/tree/out/campaigns/ledger.csv"
 expect 0 "" test -z "$(git_there status --porcelain)"
 expect 0 ",quick," quick GRAPHDB_CAMPAIGN_LEDGER="$tmp/elsewhere/ledger.csv"
 expect 0 ",1..2," cat "$tmp/elsewhere/ledger.csv"
+
+# The quick gate selects by tags, leaves clang-tidy to its test, and ends as the whole gate does.
+mkdir -p "$tmp/tree/tools/lint/analysis" "$tmp/tree/sim/tool"
+touch "$tmp/tree/sim/tool/BUILD.bazel"
+cp -r "$root/tools/test" "$root/tools/report" "$tmp/tree/tools"
+echo 'setup_drivers() { :; }; setup_promtool() { :; }' >>"$tmp/tree/tools/setup"
+stand_in tree/tools/lint/analysis/analyze.py "touch $tmp/tidied"
+echo '<testsuite><testcase/></testsuite>' >"$tmp/test.xml"
+stand_in installed/bazel "echo \"\$*\"
+for word; do case \$word in --build_event_json_file=*) events=\${word#*=} ;; esac; done
+echo '{\"id\": {\"testResult\": {\"label\": \"//sim:a_test\"}}, \"testResult\": {
+  \"status\": \"'\${VERDICT:-PASSED}'\", \"testAttemptDurationMillis\": \"900000\",
+  \"testActionOutput\": [{\"name\": \"test.xml\", \"uri\": \"file://$tmp/test.xml\"}]}}' |
+  tr -d '\n' >\$events"
+gate() { env PATH="$tmp/installed:$PATH" "$tmp/tree/tools/test" "$@"; }
+expect 0 "=quick,quick_only,-manual --build_tests_only" gate --quick
+expect 0 $'total  OVER BUDGET\n1 passed, 0 failed' gate --quick
+expect 0 "GRAPHDB_SEEDS=1..9 -- //sim/..." gate --only sim --quick --seeds 1..9
+VERDICT=FAILED expect 1 "1 passed, 1 failed" gate --quick
+expect 1 "" test -e "$tmp/tidied"
+expect 0 "--test_tag_filters=-quick_only,-manual" gate --only sim
 
 # As root: update comes first, nothing is asked, a failure stops the command.
 stand_in id 'echo 0'

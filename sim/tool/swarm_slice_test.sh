@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Runs the first 2,000 seeds of the default swarm profile. A second process repeats 300 of them
 # backwards and compares the hashes. With GRAPHDB_SEEDS=A..B, both run that whole range.
+# With --short, it runs the first 200 seeds, or that range, once.
 set -u
-sim=$1
+sim=$1 short=${2:-}
 seeds=${GRAPHDB_SEEDS:-1..2000}
+[ -z "$short" ] || seeds=${GRAPHDB_SEEDS:-1..200}
 repeated=${GRAPHDB_SEEDS:-1..300}
 hashes=$TEST_TMPDIR/hashes
 # What a person needs of a failure: tools/test --out collects it beside the plans.
@@ -14,6 +16,7 @@ keep_replay() { grep '^\(seed [0-9]\|replay\)' "$1" >"$kept"; }
 status=$?
 cat "$TEST_TMPDIR/first"
 [ "$status" -eq 0 ] || { keep_replay "$TEST_TMPDIR/first"; exit 1; }
+[ -z "$short" ] || exit 0
 # What liveness explains away must not eat what it is there to find: 2 % of the runs at most.
 runs=$(sed -n 's/^runs \([0-9]*\),.*/\1/p' "$TEST_TMPDIR/first")
 excused=$(sed -n 's/^liveness:.*timeouts excused in \([0-9]*\) runs.*/\1/p' "$TEST_TMPDIR/first")

@@ -81,7 +81,10 @@ def _symbol_lint(name):
         args = ["$(rootpaths :%s_archive)" % name],
         data = [":%s_archive" % name],
         size = "small",
-        tags = ["no_sanitizers"],  # they add symbols of their own
+        tags = [
+            "no_sanitizers",  # they add symbols of their own
+            "quick",
+        ],
     )
 
 def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
@@ -114,14 +117,26 @@ def _test_allocator():
         return "//sim/tool:small_blocks"
     return None
 
-def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", main = True, optimize = False, **kwargs):
+def _test_tags(name, size, tags, timeout):
+    """Adds the tag `quick` to a unit test: a small one, or a medium one in core."""
+    if "quick" in tags or "quick_only" in tags:
+        fail("%s: remove the tag; the size decides whether tools/test --quick runs it" % name)
+    package = native.package_name()
+    if size != "small" and not (size == "medium" and package.startswith("core/")):
+        return tags
+    if timeout or "cpu:2" in tags or "exclusive" in tags or (package + "/").startswith("prod/testing/"):
+        fail("%s: a unit test starts no servers, and needs no extra time or processor; raise the size" % name)
+    return tags + ["quick"]
+
+def graphdb_cc_test(name, srcs = [], deps = [], copts = [], size = "small", tags = [], main = True, optimize = False, **kwargs):
     """A GoogleTest binary; gtest_main is linked unless main = False.
 
     Its own sources are optimized only with optimize = True, which pays if it computes for long.
     """
     extra = ["//tools/third_party:gtest_main"] if main else ["//tools/third_party:gtest"]
     kwargs.update(_compiled(name, srcs, _COPTS + copts, deps + extra, testonly = True, optimize = optimize))
-    cc_test(name = name, size = size, malloc = _test_allocator(), **kwargs)
+    tags = _test_tags(name, size, tags, kwargs.get("timeout"))
+    cc_test(name = name, size = size, tags = tags, malloc = _test_allocator(), **kwargs)
 
 def graphdb_property_test(name, deps = [], size = "medium", **kwargs):
     """A GoogleTest binary that uses rapidcheck."""
@@ -152,6 +167,7 @@ def graphdb_fuzz_test(name, srcs, corpus, deps = [], **kwargs):
         data = corpus,
         args = ["fuzz/corpus/" + name],
         size = "small",
+        tags = ["quick"],
         **dict(kwargs, **replay)
     )
     cc_binary(
@@ -176,14 +192,20 @@ def graphdb_two_process_test(name, program, args = [], data = [], size = "medium
     )
 
 def graphdb_scenario_tests(files):
-    """Each scenario file of this package is run by the simulator twice, and at the newest version."""
-    native.sh_test(
-        name = "newest_version_test",
-        size = "medium",
-        srcs = ["//tools/bazel:newest_version_test.sh"],
-        args = ["$(rootpath //sim/tool:graphdb-sim)"] + ["$(rootpath %s)" % file for file in files],
-        data = ["//sim/tool:graphdb-sim"] + files,
-    )
+    """Each scenario file of this package is run by the simulator twice, and at the newest version.
+
+    tools/test --quick runs it once instead.
+    """
+    for name, version, tags in [("newest_version_test", "newest", []), ("once_test", "own", ["quick_only"])]:
+        native.sh_test(
+            name = name,
+            size = "medium",
+            srcs = ["//tools/bazel:scenarios_test.sh"],
+            args = ["$(rootpath //sim/tool:graphdb-sim)", version] + ["$(rootpath %s)" % file for file in files],
+            data = ["//sim/tool:graphdb-sim"] + files,
+            shard_count = 2,
+            tags = tags,
+        )
     for file in files:
         graphdb_two_process_test(
             name = file[:-len(".txt")] + "_test",

@@ -2,6 +2,7 @@
 """Runs clang-tidy, shellcheck, flake8 and mypy on the files added after release da933b8.
 
     analyze.py [--tool NAME]... [FILE...]    all tools and all such files, unless some are named
+    analyze.py --changed                     those changed since the upstream branch, or else HEAD
     analyze.py --update-exempt               rewrites exempt.txt after an exempt file was moved
 
 A clean result is cached by the content of the file, of what it depends on and of the
@@ -11,6 +12,7 @@ tool's settings. Exit status: 0 clean, 1 findings, 2 usage or a missing tool.
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import hashlib
 import os
 import pwd
@@ -55,12 +57,24 @@ def exempt_files(root: Path) -> set[str]:
     return {line for line in (root / _EXEMPT).read_text().splitlines() if not line.startswith("#")}
 
 
+def git_lines(root: Path, *arguments: str) -> list[str]:
+    return subprocess.run(["git", *arguments], cwd=root, stdout=subprocess.PIPE, text=True,
+                          check=True).stdout.splitlines()
+
+
+def changed_files(root: Path) -> set[str]:
+    """Returns the files that are new or changed; without a git history, that is all of them."""
+    for base in ("@{upstream}", "HEAD"):
+        if subprocess.run(["git", "merge-base", base, "HEAD"], cwd=root, capture_output=True,
+                          check=False).returncode == 0:
+            return {*git_lines(root, "diff", "--name-only", "--relative", "--merge-base", base),
+                    *git_lines(root, "ls-files", "--others", "--exclude-standard")}
+    return set(Tree(root).paths)
+
+
 def update_exempt(root: Path, release: str) -> None:
     """Lists the release's files under the paths that they have in the index today."""
-    def git(*arguments: str) -> list[str]:
-        return subprocess.run(["git", *arguments], cwd=root, stdout=subprocess.PIPE, text=True,
-                              check=True).stdout.splitlines()
-
+    git = functools.partial(git_lines, root)
     paths = set(git("ls-tree", "-r", "--name-only", release)) | exempt_files(root)
     # Each move is followed, because a file may no longer resemble that of the release.
     moves = ("--find-renames", "-l0", "--diff-filter=R", "--name-status")
@@ -115,6 +129,7 @@ def main() -> int:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--root", type=Path, default=_HERE.parents[2])
     parser.add_argument("--cache", type=Path, help="default: graphdb-lint in the user's caches")
+    parser.add_argument("--changed", action="store_true")
     parser.add_argument("--idle", action="store_true",
                         help="run at the lowest priority, in a session of its own")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
@@ -138,6 +153,8 @@ def main() -> int:
         if named[-1] not in new:
             print(f"{named[-1]}: exempt, not checked")
     paths = sorted(new.intersection(named) if named else new)
+    if options.changed:
+        paths = sorted(changed_files(root).intersection(paths))
     cache = (options.cache or default_cache(root)).resolve()
     cache.mkdir(parents=True, exist_ok=True)
     kinds = [kind for kind in ANALYZERS if not options.tool or kind.name in options.tool]

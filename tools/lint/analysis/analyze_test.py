@@ -103,10 +103,29 @@ class AnalyzeTest(unittest.TestCase):
         self.write("a.cc", "struct P { int a, b; };\nP p(1, 2);\n" + _DIVISION)
         self.expect(1, "bugprone-integer-division")
 
+    def git(self, *arguments):
+        subprocess.run(["git", "-c", "user.name=x", "-c", "user.email=x@localhost", *arguments],
+                       cwd=self.root, check=True, capture_output=True)
+
+    def test_changed_files_are_those_that_the_upstream_branch_lacks(self):
+        self.write("old.sh", _DEFECTS["shellcheck"][1])
+        self.expect(1, "old.sh", "--changed")
+        self.git("init")
+        self.git("add", ".")
+        self.git("commit", "-m", "old")
+        self.git("branch", "published")
+        self.expect(0, "", "--changed")
+        self.write("new.sh", _DEFECTS["shellcheck"][1])
+        self.expect(1, "shellcheck: 1 files", "--changed")
+        self.git("add", "new.sh")
+        self.git("commit", "-m", "new")
+        self.git("branch", "--set-upstream-to=published")
+        self.expect(1, "shellcheck: 1 files", "--changed")
+        self.write("old.sh", _DEFECTS["shellcheck"][1] + "true\n")
+        self.expect(1, "shellcheck: 2 files", "--changed")
+
     def test_a_moved_file_stays_exempt(self):
-        def git(*arguments):
-            subprocess.run(["git", "-c", "user.name=x", "-c", "user.email=x@localhost",
-                            *arguments], cwd=self.root, check=True, capture_output=True)
+        git = self.git
         self.write("old.sh", _DEFECTS["shellcheck"][1])
         git("init")
         git("add", ".")
