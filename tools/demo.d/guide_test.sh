@@ -1,20 +1,14 @@
 #!/usr/bin/env bash
 # Goal: a fresh deployment, the standard migration, its rollback and the imports into a running
 # cluster work with real processes and a three-node TLS config, and every command has its effect.
-# Method: the commands as an operator types them. `on NODE` chooses whose config they find.
+# Method: the operator's act of the demo, with further checks, and then the commands as an operator
+# types them. `on NODE` chooses whose config they find.
 set -euo pipefail
-here=$(dirname "$0")
-# shellcheck source=tools/demo.d/lib.sh
-. "$here/lib.sh"
-# shellcheck source=tools/demo.d/cluster.sh
-. "$here/cluster.sh"
-trap stop_everything EXIT
 tmp=$DEMO_TMP
 machine=m2
 
 on() { machine=$1; }
 graphdb-cli() { cli "$machine" "$@"; }
-graphdb() { "$GRAPHDB" "$@"; }
 
 sides_are_equal() { prints 'both sides are equal' graphdb-cli diff --old=old --new=new; }
 
@@ -29,102 +23,69 @@ stop_cluster() {
 }
 erase_cluster() { rm -rf "$tmp"/node[123]/{data,raft}; }
 
-reserve_ports 11
-write_milestone2_config
-make_certificate
-write_cluster_configs
-define_contexts
+check_preparation() {
+  graphdb-cli exec "CREATE (:Person {name: 'Alice'})-[:KNOWS]->(:Person {name: 'Bob'})" >/dev/null
+  prints 'v0\.2\.' "$GRAPHDB" --version --config "$tmp/m2/config.yaml"
+  ends 1 'no full snapshot has a hold' graphdb-cli snapshot create --incremental "$tmp/none.json"
+  prints wrote graphdb-cli snapshot create "$tmp/graphdb-snapshot-$(date +%Y%m%d).json"
+  prints ': ok' graphdb-cli snapshot verify "$tmp"/graphdb-snapshot-*.json
+  prints 'm2' graphdb-cli stats
+  within 60 visits_at_least $(($(visits) + 3))
+}
 
-step "Type 1: a fresh deployment"
-start_cluster
-on node1
-expect "the table" "$(graphdb-cli cluster status)" "$(guide_table)"
-prints 'nodes created: 1' graphdb-cli exec "CREATE (n:TestNode {migrated: true})"
-answer node3 'MATCH (n:TestNode) RETURN count(n)' 1
-stop_cluster
-erase_cluster
+check_scheduled_backup() {
+  graphdb-cli exec "MATCH (n:Person {name: 'Bob'}) DETACH DELETE n" >/dev/null
+  prints wrote graphdb-cli snapshot create "$tmp/scheduled-backup.json.zst"
+  within 60 visits_at_least $(($(visits) + 3))
+  expect "the holds" "$(graphdb-cli hold list | grep -c snapshot)" 3
+}
 
-step "Type 2: preparation while the old node takes writes"
-start_node m2
-wait_ready m2
-on m2
-graphdb-cli exec "$(cat "$here/timezones.cypher")" >/dev/null
-graphdb-cli exec "CREATE (:Person {name: 'Alice'})-[:KNOWS]->(:Person {name: 'Bob'})" >/dev/null
-prints 'v0\.2\.' graphdb --version --config "$tmp/m2/config.yaml"
-ends 1 'no full snapshot has a hold' graphdb-cli snapshot create --incremental "$tmp/none.json"
-start_visitor m2
-within 60 visits_at_least 3
-prints wrote graphdb-cli snapshot create "$tmp/graphdb-snapshot-$(date +%Y%m%d).json"
-prints ': ok' graphdb-cli snapshot verify "$tmp"/graphdb-snapshot-*.json
-prints 'm2' graphdb-cli stats
-within 60 visits_at_least $(($(visits) + 3))
-prints wrote graphdb-cli snapshot create "$tmp/migration-snapshot.json"
-prints restored graphdb restore --snapshot "$tmp/migration-snapshot.json" \
-  --data-dir "$tmp/node1/data"
-within 60 visits_at_least $(($(visits) + 3))
-graphdb-cli exec "MATCH (n:Person {name: 'Bob'}) DETACH DELETE n" >/dev/null
-prints wrote graphdb-cli snapshot create "$tmp/scheduled-backup.json.zst"
-within 60 visits_at_least $(($(visits) + 3))
-expect "the holds" "$(graphdb-cli hold list | grep -c snapshot)" 3
+check_fence() {
+  fence=$(cat "$tmp/output")
+  kill_node m2
+  start_node m2
+  wait_ready m2
+  ends 1 read-only graphdb-cli exec 'CREATE (:Late)'
+  prints '[Rr]ead-only' graphdb-cli cluster status
+  expect "the fence" "$(graphdb-cli readonly enable)" "$fence"
+  graphdb-cli snapshot create --incremental "$tmp/gap.json" --base "$tmp/scheduled-backup.json.zst"
+  ends 2 'snapshot create --incremental' "$GRAPHDB" restore --snapshot "$tmp/gap.json" \
+    --data-dir "$tmp/node1/data" --incremental
+}
 
-step "Type 2: the downtime window"
-prints 'fence timestamp [0-9]+' graphdb-cli readonly enable
-fence=$(cat "$tmp/output")
-await_visitor
-grep -q read-only "$tmp/refusal"
-kill_node m2
-start_node m2
-wait_ready m2
-ends 1 read-only graphdb-cli exec 'CREATE (:Late)'
-prints '[Rr]ead-only' graphdb-cli cluster status
-expect "the fence" "$(graphdb-cli readonly enable)" "$fence"
-graphdb-cli snapshot create --incremental "$tmp/gap.json" --base "$tmp/scheduled-backup.json.zst"
-prints wrote graphdb-cli snapshot create --incremental "$tmp/final-delta.json"
-old_counts=$(counts m2)
-old_digest=$(digest m2)
-stop_node m2
-ends 2 'snapshot create --incremental' graphdb restore --snapshot "$tmp/gap.json" \
-  --data-dir "$tmp/node1/data" --incremental
-prints "$old_digest" graphdb restore --snapshot "$tmp/final-delta.json" \
-  --data-dir "$tmp/node1/data" --incremental
-start_cluster
+check_validation() {
+  define_contexts
+  old_counts=$(counts m2)
+  on node1
+  answer node3 "MATCH (n:Person {name: 'Bob'}) RETURN count(n)" 0
+  prints Alice graphdb-cli query "MATCH (n:Person {name: 'Alice'}) RETURN n"
+  prints 'nodes created: 1' graphdb-cli exec "CREATE (n:TestNode {migrated: true})"
+  prints 'consistent on all nodes' graphdb-cli shard map validate
+  prints 'All connections work' graphdb-cli cluster connectivity
+  prints leader graphdb-cli raft stats
+  first_index() { graphdb-cli --format json raft stats | field groups.0.first_index; }
+  before=$(first_index)
+  prints node3 graphdb-cli raft snapshot
+  [ "$(first_index)" -gt "$before" ]
+  prints 'node3.*ready' graphdb-cli logs
+  on_node1=("$CLI" --config "$tmp/node1/config.yaml")
+  ends 124 p99 timeout 5 "${on_node1[@]}" metrics --watch
+  status=0
+  timeout 2 "${on_node1[@]}" logs --follow --level=error >"$tmp/errors" || status=$?
+  expect "the exit status of a command that follows until it is stopped" $status 124
+  expect "the errors in the logs" "$(cat "$tmp/errors")" ""
 
-step "Type 2: validation"
-on node1
-expect "the table" "$(graphdb-cli cluster status)" "$(guide_table)"
-expect "the counts" "$(counts node1)" "$old_counts"
-expect "the digest" "$(digest node1)" "$old_digest"
-answer node2 'MATCH (v:Visit) RETURN max(v.number)' "$(visits)"
-answer node3 "MATCH (n:Person {name: 'Bob'}) RETURN count(n)" 0
-prints Alice graphdb-cli query "MATCH (n:Person {name: 'Alice'}) RETURN n"
-prints 'nodes created: 1' graphdb-cli exec "CREATE (n:TestNode {migrated: true})"
-prints 'All shards are valid' graphdb-cli shard validate
-prints 'consistent on all nodes' graphdb-cli shard map validate
-prints 'All connections work' graphdb-cli cluster connectivity
-prints leader graphdb-cli raft stats
-first_index() { graphdb-cli --format json raft stats | field groups.0.first_index; }
-before=$(first_index)
-prints node3 graphdb-cli raft snapshot
-[ "$(first_index)" -gt "$before" ]
-prints 'node3.*ready' graphdb-cli logs
-on_node1=("$CLI" --config "$tmp/node1/config.yaml")
-ends 124 p99 timeout 5 "${on_node1[@]}" metrics --watch
-status=0
-timeout 2 "${on_node1[@]}" logs --follow --level=error >"$tmp/errors" || status=$?
-expect "the exit status of a command that follows until it is stopped" $status 124
-expect "the errors in the logs" "$(cat "$tmp/errors")" ""
+  step "The comparison finds the test write, and an import refuses to overwrite it"
+  ends 1 'only in new: .*TestNode' graphdb-cli diff --old=milestone2 --new=milestone3
+  ends 1 'writes of its own' graphdb-cli import --force-consistency "$tmp/migration-snapshot.json"
+  prints 'nodes deleted: 1' graphdb-cli exec 'MATCH (n:TestNode) DELETE n'
+  sides_are_equal
+}
 
-step "The comparison finds the test write, and an import refuses to overwrite it"
-start_node m2
-wait_ready m2
-ends 1 'only in new: .*TestNode' graphdb-cli diff --old=milestone2 --new=milestone3
-ends 1 'writes of its own' graphdb-cli import --force-consistency "$tmp/migration-snapshot.json"
-prints 'nodes deleted: 1' graphdb-cli exec 'MATCH (n:TestNode) DELETE n'
-sides_are_equal
-stop_node m2
+# shellcheck source=tools/demo.d/30-operator
+. "$(dirname "$0")/30-operator"
 
 step "Rollback"
-stop_cluster
 start_node m2
 wait_ready m2
 on m2
@@ -132,6 +93,16 @@ expect "the counts" "$(counts m2)" "$old_counts"
 prints "^${old_counts% *}\$" graphdb-cli query "MATCH (n) RETURN count(n)"
 prints enabled graphdb-cli readonly disable
 prints 'nodes created: 1' graphdb-cli exec 'CREATE (:AfterRollback)'
+
+step "Type 1: a fresh deployment"
+erase_cluster
+start_cluster
+on node1
+expect "the table" "$(graphdb-cli cluster status)" "$(guide_table)"
+prints 'nodes created: 1' graphdb-cli exec "CREATE (n:TestNode {migrated: true})"
+answer node3 'MATCH (n:TestNode) RETURN count(n)' 1
+stop_cluster
+on m2
 
 step "A second attempt, into a cluster that runs and is read-only"
 erase_cluster

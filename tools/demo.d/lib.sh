@@ -8,8 +8,8 @@
 # It runs in the clone's root, is called by tools/demo only, finds a folder of
 # its own in DEMO_TMP and 1 in DEMO_KEEP where its programs shall stay up, and
 # stops everything else it started (an EXIT trap). Its exit status counts.
-# //tools/demo.d runs each act as a test, on the programs that it names in
-# GRAPHDB, CLI, PROXY, SIM and PROPERTY_TEST.
+# //tools/demo.d runs each act as a test, or as part of one, on the programs that it
+# names in GRAPHDB, CLI, PROXY, SIM and PROPERTY_TEST.
 
 SIM=${SIM:-bazel-bin/sim/tool/graphdb-sim}
 PROPERTY_TEST=${PROPERTY_TEST:-bazel-bin/core/migrate/snapshot_property_test}
@@ -46,6 +46,16 @@ ends() {
     expect "the output" "(see above)" "a match of $pattern"
 }
 prints() { ends 0 "$@"; }
+
+# further NAME: a test that includes an act may define the function NAME, to check more here.
+further() { ! declare -F "$1" >/dev/null || "$1"; }
+
+# show_page PAGE: runs the commands of a page of the manual, and compares their output with it.
+show_page() {
+  step "The commands of $1"
+  GRAPHDB=${GRAPHDB:-bazel-bin/prod/server/graphdb} CLI=${CLI:-bazel-bin/prod/cli/graphdb-cli} \
+    SIM=$SIM "$(dirname "$0")/readme_test.sh" "$1"
+}
 
 # copy_payments DIR: the example application with its driver. Without the driver, the act ends.
 copy_payments() {

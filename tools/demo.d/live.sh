@@ -6,38 +6,28 @@ PROXY=${PROXY:-bazel-bin/prod/proxy/graphdb-write-proxy}
 
 cluster_addresses() { echo "127.0.0.1:${PORTS[0]},127.0.0.1:${PORTS[1]},127.0.0.1:${PORTS[2]}"; }
 
-# write_live_configs plain|tls: whether the source and the proxy use TLS. The cluster always does.
-# Defines the contexts old, new and app.
+# As in the guide, only the cluster uses TLS. Defines the contexts old, new and app.
 write_live_configs() {
-  local crt=$DEMO_TMP/server.crt serves='{enabled: false}' trusts='{enabled: false}' ca=() node
+  local crt=$DEMO_TMP/server.crt
   write_milestone2_config
   make_certificate
   write_cluster_configs
-  if [ "$1" = tls ]; then
-    serves="{enabled: true, cert_file: $crt, key_file: $DEMO_TMP/server.key}"
-    trusts="{enabled: true, ca_file: $crt}"
-    ca=(--ca-file "$crt")
-    sed -i "/^grpc:/a\\  tls: $serves" "$DEMO_TMP/m2/config.yaml"
-    for node in node1 node2 node3; do
-      echo "migration: {tls: $trusts}" >>"$DEMO_TMP/$node/config.yaml"
-    done
-  fi
   mkdir -p "$DEMO_TMP/proxy"
   cat >"$DEMO_TMP/proxy/config.yaml" <<YAML
 listen_addr: 127.0.0.1:${PORTS[11]}
-tls: $serves
+tls: {enabled: false}
 primary:
   addresses: [127.0.0.1:${PORTS[10]}]
-  tls: $trusts
+  tls: {enabled: false}
 shadow:
   addresses: [$(cluster_addresses | sed 's/,/, /g')]
   tls: {enabled: true, ca_file: $crt}
 YAML
   export XDG_CONFIG_HOME=$DEMO_TMP/config
   {
-    "$CLI" context set old --address "127.0.0.1:${PORTS[10]}" "${ca[@]}"
+    "$CLI" context set old --address "127.0.0.1:${PORTS[10]}"
     "$CLI" context set new --address "$(cluster_addresses)" --ca-file "$crt"
-    "$CLI" context set app --address "127.0.0.1:${PORTS[11]}" "${ca[@]}"
+    "$CLI" context set app --address "127.0.0.1:${PORTS[11]}"
   } >/dev/null
 }
 

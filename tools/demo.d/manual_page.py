@@ -35,6 +35,7 @@ class Step:
     command: str
     expected: list[str] = dataclasses.field(default_factory=list)
     numbers_vary: bool = False
+    hidden: bool = False
 
 
 def _read_command(first: str, lines: Iterator[tuple[int, str]]) -> str:
@@ -71,7 +72,7 @@ def read_steps(text: str) -> list[Step]:
     for number, line in lines:
         stripped = line.strip()
         if hidden := re.fullmatch(r"<!-- test: (.*) -->", stripped):
-            steps.append(Step(number, hidden.group(1)))
+            steps.append(Step(number, hidden.group(1), hidden=True))
         elif mark := re.fullmatch(r"<!-- (not run(?=: \S)|numbers vary).* -->", stripped):
             marks.add(mark.group(1))
         elif stripped.startswith("```"):
@@ -118,6 +119,8 @@ def split(page: pathlib.Path, scratch: pathlib.Path) -> str:
                  "expected": "\n".join(step.expected)}
         if step.numbers_vary:
             files["numbers_vary"] = ""
+        if step.hidden:
+            files["hidden"] = ""
         if index + 1 < len(steps) and steps[index + 1].command == "echo $?":
             files["may_fail"] = ""
         for suffix, content in files.items():

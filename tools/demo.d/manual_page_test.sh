@@ -2,7 +2,6 @@
 # Goal: readme_test.sh accepts a page that is right and rejects each kind of wrong page.
 # Method: small pages of shell commands; no GraphDB program runs.
 set -eu
-export GRAPHDB=/bin/false CLI=/bin/false
 page=$(mktemp "${TEST_TMPDIR:-/tmp}/page.XXXXXX")
 trap 'rm -f "$page"' EXIT
 
@@ -27,6 +26,7 @@ check 0 '' '$ echo id 0123456789abcdef, timestamp 7, 3 ms' 'id ffff456789abcdef,
 check 0 '' '$ echo from timestamp 6 to 12' 'from timestamp 12 to 20'
 check 0 '' '$ echo on node2 now' 'on <any node> now'
 check 1 '' '$ false'
+check 0 '' '$ graphdb-sim 2>&1 | grep "SIM is not among the programs"'
 check 0 '' '$ false' '$ echo $?' '1'
 check 1 '' '$ true' '$ echo $?' '1'
 check 0 '<!-- test: word=hidden -->' "\$ echo \$word \\" '  too' 'hidden too'

@@ -3,9 +3,9 @@
 #
 #   tools/demo.d/readme_test.sh [PAGE]        default: README.md
 #
-# Outside Bazel, run it from the repository root with GRAPHDB and CLI (and PROXY, SIM, PROPERTY_TEST
-# or CLIENT_EXAMPLE, if the page uses them) set to the programs. To add a page to the gate, add it
-# to _PAGES in BUILD.bazel.
+# Outside Bazel, run it from the repository root with GRAPHDB, CLI, PROXY, SIM, PROPERTY_TEST and
+# CLIENT_EXAMPLE set to the programs that the page uses. To add a page to the gate, add it and its
+# programs to _PAGES in BUILD.bazel.
 #
 # Commands
 #   - In each ```console block, a line that starts with "$ " is a command. It continues after a
@@ -37,7 +37,8 @@
 set -eu
 page_name=${1:-README.md}
 for name in GRAPHDB CLI PROXY SIM PROPERTY_TEST CLIENT_EXAMPLE; do
-  [ -z "${!name:-}" ] || export "$name=$(realpath -s "${!name}")"
+  # The shell's message then says what is missing.
+  export "$name=$(realpath -ms "${!name:-/$name is not among the programs of this page}")"
 done
 page_tool=$(realpath -s "$(dirname "$0")/manual_page.py")
 page_scratch=$(mktemp -d "${TEST_TMPDIR:-/tmp}/page.XXXXXX")
@@ -64,12 +65,12 @@ exec '$GRAPHDB' --config '$config' \"\$@\""
   stand_in bin/graphdb-cli "case \" \$* \" in *' --config'[\ =]*) exec '$CLI' \"\$@\" ;; esac
 [ ! -e '$config' ] || exec '$CLI' --config '$config' \"\$@\"
 exec '$CLI' --config '$page_scratch/bin/default.yaml' \"\$@\""
-  stand_in bin/graphdb-write-proxy "exec '${PROXY:-false}' \"\$@\""
-  stand_in bin/graphdb-sim "GRAPHDB_SIM_COMMAND= exec -a graphdb-sim '${SIM:-false}' \"\$@\""
-  stand_in bazel-bin/prod/client/example/example "exec '${CLIENT_EXAMPLE:-false}' \"\$@\""
+  stand_in bin/graphdb-write-proxy "exec '$PROXY' \"\$@\""
+  stand_in bin/graphdb-sim "GRAPHDB_SIM_COMMAND= exec -a graphdb-sim '$SIM' \"\$@\""
+  stand_in bazel-bin/prod/client/example/example "exec '$CLIENT_EXAMPLE' \"\$@\""
   stand_in tools/dev "case \$1 in
-sim) GRAPHDB_SIM_COMMAND='tools/dev sim' exec '${SIM:-false}' \"\${@:2}\" ;;
-property) exec '${PROPERTY_TEST:-false}' \"\${@:2}\" ;;
+sim) GRAPHDB_SIM_COMMAND='tools/dev sim' exec '$SIM' \"\${@:2}\" ;;
+property) exec '$PROPERTY_TEST' \"\${@:2}\" ;;
 esac
 exit 2"
   export PATH=$page_scratch/bin:$PATH HOME=$page_scratch/home
@@ -88,9 +89,8 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# fail STEP MESSAGE: prints the command's output and the end of each log, and ends the test.
+# fail STEP MESSAGE: prints the end of each log, and ends the test.
 fail() {
-  echo "--- output" && cat "$1.output"
   find "$page_scratch" -maxdepth 3 -name '*.log' -exec tail -v -n 15 {} +
   echo "$page_name:$(cat "$1.line"): $2"
   exit 1
@@ -100,13 +100,15 @@ fail() {
 follow() {
   local page_step=$1 page_command
   page_command=$(cat "$page_step.command")
-  echo "\$ $page_command"
+  [ -e "$page_step.hidden" ] || echo "\$ $page_command"
   [ "$page_command" != 'echo $?' ] || page_command="echo $page_status"
   page_status=0
   eval "$page_command" >"$page_step.output" 2>&1 </dev/null || page_status=$?
+  cat "$page_step.output"
   if [ "$page_status" -ne 0 ] && [ ! -e "$page_step.may_fail" ]; then
     fail "$page_step" "the command exited with status $page_status"
   fi
+  [ -s "$page_step.expected" ] || return 0
   python3 "$page_tool" match "$page_step" || fail "$page_step" "the output differs from the page"
 }
 
