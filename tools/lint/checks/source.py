@@ -138,6 +138,7 @@ def check(tree):
         allowed, bad = _escapes(lines)
         for number, message in bad:
             yield Finding(path, number, "escape", message)
+        rules = [rule for rule in RULES if rule.holds_for(path)]
         used = set()
         in_comment = False
         for number, line in enumerate(lines, 1):
@@ -145,8 +146,8 @@ def check(tree):
                 in_comment = "*/" not in line
                 continue
             code = _code(line)
-            for rule in RULES:
-                if not rule.holds_for(path) or not rule.pattern.search(code):
+            for rule in rules:
+                if not rule.pattern.search(code):
                     continue
                 excuses = [where for name, where in allowed.get(number, []) if name == rule.name]
                 used.update(excuses)
