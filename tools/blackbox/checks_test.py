@@ -13,10 +13,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 import aging  # noqa: E402
 from checks import check_history  # noqa: E402
 from clients import MODES  # noqa: E402
+from cuts import CUTS  # noqa: E402
 from history import COMMITTED, FAILED, UNKNOWN, Attempt, History  # noqa: E402
 from prod.testing.launcher.nodes import Failure  # noqa: E402
 from prod.testing.shop import model  # noqa: E402
-from relay import CUTS  # noqa: E402
 from run_round import check_coverage  # noqa: E402
 from schedule import EVENTS  # noqa: E402
 from workload import KINDS  # noqa: E402

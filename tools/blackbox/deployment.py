@@ -11,8 +11,9 @@ import signal
 from pathlib import Path
 from typing import Iterator
 
+from cuts import BoltLink, Cutter
 from prod.testing.launcher.nodes import PATIENCE_SECONDS, Cluster, Failure, Node, Programs, Sections
-from relay import Cutter, Link, Relay
+from prod.testing.launcher.relay import Relay
 
 
 class Deployment:
@@ -23,7 +24,7 @@ class Deployment:
         self.source = self.old.nodes[0]
         self.proxy = Node(folder, "proxy", proxy)
         self.processes = [self.source, *self.new.nodes, self.proxy]
-        self._relays = {each: Relay(functools.partial(Link, cutter=cutter))
+        self._relays = {each: Relay(functools.partial(BoltLink, cutter=cutter))
                         for each in self.processes}
         # Every round has nodes with and without network threads, whatever the machine.
         self.old.more = self.new.more = lambda node: {
@@ -81,11 +82,10 @@ class Deployment:
     @contextlib.contextmanager
     def paused(self, victims: list[Node]) -> Iterator[None]:
         self.check()
-        for victim in victims:
-            os.kill(victim.pid(), signal.SIGSTOP)
-        yield
-        for victim in victims:
-            os.kill(victim.pid(), signal.SIGCONT)
+        with contextlib.ExitStack() as stack:
+            for victim in victims:
+                stack.enter_context(victim.paused())
+            yield
 
     def _bolt_section(self, node: Node) -> Sections:
         relay = self._relays[node]

@@ -18,9 +18,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 import workload  # noqa: E402
 from checks import check_bank, check_lists, check_merges  # noqa: E402
 from clients import AUTO_COMMIT, EXPLICIT, MANAGED, Clients, Driver, Route  # noqa: E402
+from cuts import COMMIT, BoltLink, Cutter  # noqa: E402
 from history import UNKNOWN, History  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Failure, Programs  # noqa: E402
-from relay import COMMIT, Cutter, Link, Relay  # noqa: E402
+from prod.testing.launcher.relay import Relay  # noqa: E402
 from shopping import check_shop  # noqa: E402
 
 SERVER, CLI, SIMULATOR = (Path(word).resolve() for word in sys.argv[1:4])
@@ -49,12 +50,12 @@ ROLLBACK = message(0x13)
 SUCCESS = message(0x70, {})
 
 
-class NeverCommits(Link):
+class NeverCommits(BoltLink):
     def on_request(self, request):
         return super().on_request(ROLLBACK if request == COMMIT else request)
 
 
-class CommitsLate(Link):
+class CommitsLate(BoltLink):
     """Answers COMMIT itself, forwards it later, and hides the server's answer."""
 
     hides_answer = False
@@ -74,7 +75,7 @@ class CommitsLate(Link):
         return response[3] == SUCCESS[3]
 
 
-class DeniesCommits(Link):
+class DeniesCommits(BoltLink):
     """Reports a conflict for a transaction that has committed."""
 
     def on_response(self, response):
@@ -82,7 +83,7 @@ class DeniesCommits(Link):
         return super().on_response(denial if self.committing else response)
 
 
-class LosesSomeAnswers(Link):
+class LosesSomeAnswers(BoltLink):
     """Is not faulty, but makes the driver apply managed transactions twice."""
 
     commits = 0

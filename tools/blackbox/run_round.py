@@ -22,10 +22,10 @@ import shopping  # noqa: E402
 import workload  # noqa: E402
 from checks import check_history  # noqa: E402
 from clients import MODES, Clients, Driver  # noqa: E402
+from cuts import CUTS, Cutter  # noqa: E402
 from deployment import Deployment  # noqa: E402
 from history import COMMITTED, FAILED, UNKNOWN, History  # noqa: E402
 from prod.testing.launcher.nodes import Failure, Programs  # noqa: E402
-from relay import CUTS, Cutter  # noqa: E402
 from schedule import EVENTS, Schedule  # noqa: E402
 
 _CLIENTS = 7

@@ -15,10 +15,10 @@ import time
 from typing import Callable, Iterator
 
 from clients import AUTO_COMMIT, EXPLICIT, Clients, Route
+from cuts import CUTS, Cutter
 from deployment import Deployment
 from history import History
 from prod.testing.launcher.nodes import PATIENCE_SECONDS, Node, expect_equal, retry
-from relay import CUTS, Cutter
 
 KILL, PAUSE, REPLACE, CUTOVER, ROLLBACK, DISTURBED_SWITCH = EVENTS = (
     "kill", "pause", "replace", "cutover", "rollback", "fault during a switch")

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdio>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <thread>
@@ -14,7 +16,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "prod/testing/test_cluster.h"
-#include "tools/parity/cut_proxy.h"
 #include "tools/parity/real_clients.h"
 
 namespace graphdb::parity {
@@ -33,17 +34,17 @@ std::chrono::nanoseconds Real(Duration time) {
   return std::chrono::nanoseconds(time.nanoseconds());
 }
 
-uint16_t PortOf(const std::string& address) {
-  return static_cast<uint16_t>(std::stoi(address.substr(address.rfind(':') + 1)));
-}
+// The standard input of peer_relay.py, which ends when it is closed.
+using RelayInput = std::unique_ptr<FILE, int (*)(FILE*)>;
 
-std::vector<ProxiedNode> NodesOf(const prod::TestCluster& cluster) {
-  std::vector<ProxiedNode> nodes;
+RelayInput StartRelay(const prod::TestCluster& cluster) {
+  std::string command = "exec python3 tools/parity/peer_relay.py";
   for (int i = 0; i < cluster.size(); ++i) {
-    nodes.push_back(
-        {cluster.host(i), PortOf(cluster.raft_address(i)), PortOf(cluster.raft_listen_address(i))});
+    absl::StrAppend(&command, " ", cluster.raft_address(i), " ", cluster.raft_listen_address(i));
   }
-  return nodes;
+  RelayInput input(popen(command.c_str(), "we"), pclose);
+  GRAPHDB_CHECK(input != nullptr) << command;
+  return input;
 }
 
 class RealRun {
@@ -56,7 +57,7 @@ class RealRun {
                   .shards = static_cast<int>(options.shards),
                   .proxied = true,
                   .env = real.env}),
-        proxy_(NodesOf(cluster_)),
+        relay_(StartRelay(cluster_)),
         clients_(options, cluster_.client_addresses(), cluster_.transport()) {}
 
   RealVerdict Run() {
@@ -183,18 +184,24 @@ class RealRun {
     }
   }
 
+  void Tell(const char* command, int from = -1, int to = -1, int64_t delay_us = 0) {
+    const std::string line = absl::StrCat(command, " ", from, " ", to, " ", delay_us, "\n");
+    GRAPHDB_CHECK(std::fputs(line.c_str(), relay_.get()) >= 0 && std::fflush(relay_.get()) == 0);
+  }
+
   void PlayOnLinks(const FaultAction& action) {
     const auto from = action.from ? static_cast<int>(action.from->value()) : -1;
     const auto to = action.to ? static_cast<int>(action.to->value()) : -1;
-    if (action.kind == FaultKind::kHeal) return from < 0 ? proxy_.HealAll() : proxy_.Heal(from, to);
-    if (action.kind == FaultKind::kCut) return proxy_.Cut(from, to);
+    const int64_t delay_us = action.amount.nanoseconds() / 1000;
+    if (action.kind == FaultKind::kHeal) return Tell(from < 0 ? "heal-all" : "heal", from, to);
+    if (action.kind == FaultKind::kCut) return Tell("cut", from, to);
     if (action.kind == FaultKind::kPartition) return Partition(action.groups);
-    if (from >= 0) return proxy_.Slow(from, to, action.amount);
+    if (from >= 0) return Tell("slow", from, to, delay_us);
     for (const int node : Targets(action.target)) {
       for (int other = 0; other < cluster_.size(); ++other) {
         if (other == node) continue;
-        proxy_.Slow(node, other, action.amount);
-        proxy_.Slow(other, node, action.amount);
+        Tell("slow", node, other, delay_us);
+        Tell("slow", other, node, delay_us);
       }
     }
   }
@@ -203,13 +210,13 @@ class RealRun {
     for (uint32_t from = 0; from < options_.nodes; ++from) {
       for (uint32_t to = 0; to < options_.nodes; ++to) {
         if (!sim::Parted(groups, NodeId(from), NodeId(to))) continue;
-        proxy_.Cut(static_cast<int>(from), static_cast<int>(to));
+        Tell("cut", static_cast<int>(from), static_cast<int>(to));
       }
     }
   }
 
   void EndFaults() {
-    proxy_.HealAll();
+    Tell("heal-all");
     for (int i = 0; i < cluster_.size(); ++i) {
       Resume(i);
       Start(i);
@@ -239,7 +246,7 @@ class RealRun {
 
   const sim::RunOptions options_;
   prod::TestCluster cluster_;
-  CutProxy proxy_;
+  RelayInput relay_;
   RealClients clients_;
   std::set<int> up_;
   std::set<int> paused_;

@@ -1,5 +1,5 @@
 // RealRun: a scenario played by real processes on loopback: kill -9, SIGSTOP and
-// a proxy between the nodes in place of simulated faults, the same workloads and
+// a relay between the nodes in place of simulated faults, the same workloads and
 // oracles.
 //
 //   absl::Status playable = CheckPlayable(scenario.options);

@@ -16,11 +16,14 @@ import json
 import os
 import random
 import shutil
+import signal
 import socket
 import subprocess
 import time
+import urllib.error
+import urllib.request
 from pathlib import Path
-from typing import Any, Callable, TypeVar
+from typing import Any, Callable, Iterator, TypeVar
 
 PATIENCE_SECONDS = 90
 # Below the range of outgoing connections, so that a port stays free while its node is down.
@@ -163,6 +166,15 @@ class Node:
             self.process.kill()
             self.wait()
 
+    @contextlib.contextmanager
+    def paused(self) -> Iterator[None]:
+        assert self.process is not None
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
+
     def wipe(self) -> None:
         for name in ("data", "raft"):
             shutil.rmtree(self.home / name)
@@ -177,6 +189,18 @@ class Node:
     def audit(self) -> list[Any]:
         return [json.loads(line) for line in
                 (self.home / "data" / "audit.log").read_text().splitlines()]
+
+
+def get(node: Node, path: str) -> tuple[int, str]:
+    """Asks the metrics port. The status is 0 if the node does not answer."""
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(f"http://{node.metrics}{path}", timeout=20) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError as error:
+        return 0, str(error)
 
 
 class Cluster:

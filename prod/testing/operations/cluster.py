@@ -7,26 +7,12 @@ import sys
 import tempfile
 import threading
 import unittest
-import urllib.error
-import urllib.request
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from prod.testing.launcher.nodes import Cluster, Node, Programs, eventually  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Programs, eventually, get  # noqa: E402, F401
 
 SERVER, CLI, PROXY = (Path(word).resolve() for word in sys.argv[1:4])
-
-
-def get(node: Node, path: str) -> tuple[int, str]:
-    """Asks the metrics port. The status is 0 if the node does not answer."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(f"http://{node.metrics}{path}", timeout=20) as answer:
-            return answer.status, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-    except OSError as error:
-        return 0, str(error)
 
 
 class Writer(threading.Thread):

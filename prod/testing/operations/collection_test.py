@@ -3,12 +3,10 @@
 
 import itertools
 import re
-import select
-import socket
-import threading
 import time
 
 from cluster import ClusterTest, eventually, get, main
+from prod.testing.launcher.relay import Link, Relay, pump
 
 
 def values(cluster, name, labels=""):
@@ -17,26 +15,20 @@ def values(cluster, name, labels=""):
         rf"^graphdb_collection_{name}\{{.*{labels}.*\}} (\S+)$", get(node, "/metrics")[1], re.M)]
 
 
-def relay_until(listener, address, marker):
-    """Relays one connection, but drops the answers once the client has sent `marker`."""
-    client = listener.accept()[0]
-    listener.close()
-    host, port = address.split(":")
-    with client, socket.create_connection((host, int(port))) as server:
-        sent = b""
-        try:
-            while True:
-                source = select.select([client, server], [], [])[0][0]
-                data = source.recv(65536)
-                if not data:
-                    return
-                if source is client:
-                    sent += data
-                    server.sendall(data)
-                elif marker not in sent:
-                    client.sendall(data)
-        except ConnectionError:
-            return
+class LosesAnswers(Link):
+    """Drops the answers once the client has sent `marker`."""
+
+    marker = b"SET a.cents"
+    sent = b""
+
+    def forward_requests(self):
+        def record(data):
+            self.sent += data
+            return True
+        pump(self.client, self.server, record)
+
+    def forward_responses(self):
+        pump(self.server, self.client, lambda data: self.marker not in self.sent)
 
 
 def id_of_earlier_release(session, issued, statement):
@@ -52,11 +44,11 @@ def id_of_earlier_release(session, issued, statement):
 class CollectionTest(ClusterTest):
     def lose_answer(self, cluster, statement):
         """Returns the request id that `exec` prints when it gets no answer."""
-        listener = socket.create_server(("127.0.0.1", 0))
-        relay = f"127.0.0.1:{listener.getsockname()[1]}"
-        threading.Thread(target=relay_until, daemon=True,
-                         args=(listener, cluster.nodes[0].client, statement.encode())).start()
-        result = cluster.attempt("exec", "--timeout=3", statement, at=relay)
+        def only_link(client, server):
+            relay.close()
+            return LosesAnswers(client, server)
+        relay = Relay(only_link, target=cluster.nodes[0].client)
+        result = cluster.attempt("exec", "--timeout=3", statement, at=relay.address)
         self.refused(result, 4, "Request id: ")
         return re.search(r"Request id: (\w+)", result.stderr)[1]
 

@@ -1,4 +1,4 @@
-"""The campaign `steady`: steady_load.py SERVER CLI FOLDER MINUTES.
+"""The schedule `steady`, under which the rate, the memory and the disk space must level off.
 
 Clients keep a queue of constant length, and each statement has a session of its own. Once a minute
 a node is paused until others lead its shards. A restart would hide a leak of memory.
@@ -7,17 +7,12 @@ a node is paused until others lead its shards. A restart would hide a leak of me
 import contextlib
 import dataclasses
 import re
-import signal
 import statistics
-import sys
 import threading
 import time
-import urllib.request
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-from prod.testing.launcher.nodes import (  # noqa: E402
-    Cluster, Failure, Node, Programs, Sections, eventually, expect_equal)
+from prod.testing.launcher.nodes import (Cluster, Failure, Node, Sections, eventually,
+                                         expect_equal, get)
 
 CLIENTS = 3
 BATCH = 100  # jobs
@@ -80,9 +75,7 @@ class Client(threading.Thread):
 
 def metric(node: Node, name: str) -> float:
     """The sum over all labels."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://{node.metrics}/metrics", timeout=60) as answer:
-        found = re.findall(rf"^{name}(?:\{{.*\}})? (\S+)$", answer.read().decode(), re.M)
+    found = re.findall(rf"^{name}(?:\{{.*\}})? (\S+)$", get(node, "/metrics")[1], re.M)
     if not found:
         raise Failure(f"{node.name} has no metric {name}")
     return sum(map(float, found))
@@ -101,19 +94,11 @@ def backlog(cluster: Cluster) -> float:
     return sum(metric(node, "graphdb_collection_backlog") for node in cluster.nodes)
 
 
-def pause(node: Node) -> None:
-    assert node.process is not None
-    node.process.send_signal(signal.SIGSTOP)
-    try:
-        time.sleep(PAUSE_SECONDS)
-    finally:
-        node.process.send_signal(signal.SIGCONT)
-
-
-def measure(cluster: Cluster, clients: list[Client], paused: Node) -> Interval:
+def measure(cluster: Cluster, clients: list[Client], victim: Node) -> Interval:
     """Takes the peaks of the sizes, which rise and fall with flushes and compactions."""
     began, rounds = time.monotonic(), sum(client.rounds for client in clients)
-    pause(paused)
+    with victim.paused():
+        time.sleep(PAUSE_SECONDS)
     memory = disk = 0.0
     while time.monotonic() - began < INTERVAL_SECONDS:
         time.sleep(3)
@@ -180,18 +165,3 @@ def run(cluster: Cluster, minutes: int) -> None:
     if found := trends(intervals):
         raise Failure("; ".join(found))
     check_space_returns(cluster)
-
-
-def main() -> int:
-    server, cli, folder = (Path(word).resolve() for word in sys.argv[1:4])
-    try:
-        with Cluster(folder, Programs(server, cli)) as cluster:
-            run(cluster, int(sys.argv[4]))
-    except (Failure, OSError) as error:
-        print(f"steady: {error}")
-        return 1
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,4 +1,4 @@
-"""A TCP relay that knows where Bolt's messages end, and cuts connections at chosen points."""
+"""Relayed links that know where Bolt's messages end, and cut connections at chosen points."""
 
 import contextlib
 import io
@@ -9,7 +9,7 @@ import threading
 from typing import Callable, Iterator
 
 from history import History
-from prod.testing.launcher.nodes import free_address
+from prod.testing.launcher.relay import Link, shut_down
 
 IN_REQUEST, IN_RESPONSE, IN_COMMIT, AFTER_COMMIT, IN_COMMIT_ANSWER = CUTS = (
     "cut in a request", "cut in a response", "cut in COMMIT", "cut after COMMIT",
@@ -56,12 +56,11 @@ def _messages(stream: io.BufferedIOBase) -> Iterator[bytes]:
             message = b""
 
 
-class Link:
+class BoltLink(Link):
     """One connection. Its two handlers return whether the connection stays open."""
 
     def __init__(self, client: socket.socket, server: socket.socket, cutter: Cutter) -> None:
-        self.client = client
-        self.server = server
+        super().__init__(client, server)
         # The clients read all results before they commit, so the next response answers COMMIT.
         self.committing = False
         self._cutter = cutter
@@ -75,12 +74,11 @@ class Link:
         return self._forward(message, self.client,
                              (IN_COMMIT_ANSWER if self.committing else IN_RESPONSE,))
 
-    def run(self) -> None:
-        responses = threading.Thread(target=self._pump, daemon=True, args=(
-            self.server, self.client, _SERVER_HANDSHAKE_BYTES, self.on_response))
-        responses.start()
+    def forward_requests(self) -> None:
         self._pump(self.client, self.server, _CLIENT_HANDSHAKE_BYTES, self.on_request)
-        responses.join()
+
+    def forward_responses(self) -> None:
+        self._pump(self.server, self.client, _SERVER_HANDSHAKE_BYTES, self.on_response)
 
     def _forward(self, message: bytes, to: socket.socket, kinds: tuple[str, ...]) -> bool:
         part = self._cutter.cut(message, kinds)
@@ -90,44 +88,10 @@ class Link:
     def _pump(self, source: socket.socket, to: socket.socket, handshake_bytes: int,
               handle: Callable[[bytes], bool]) -> None:
         with contextlib.suppress(OSError), source.makefile("rb") as stream:
-            to.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             to.sendall(stream.read(handshake_bytes))
             for message in _messages(stream):
                 if message == _END_OF_MESSAGE:
                     to.sendall(message)
                 elif not handle(message):
                     break
-        for each in (source, to):
-            with contextlib.suppress(OSError):
-                each.shutdown(socket.SHUT_RDWR)
-
-
-def _endpoint(address: str) -> tuple[str, int]:
-    host, port = address.split(":")
-    return host, int(port)
-
-
-class Relay:
-    """Passes connections to `address` on to `target`, which is a free address for a server."""
-
-    def __init__(self, link: Callable[[socket.socket, socket.socket], Link]) -> None:
-        self.address = free_address()
-        self.target = free_address()
-        self._link = link
-        self._listener = socket.create_server(_endpoint(self.address))
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    def close(self) -> None:
-        self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
-
-    def _accept(self) -> None:
-        with contextlib.suppress(OSError):
-            while True:
-                client, _ = self._listener.accept()
-                threading.Thread(target=self._serve, args=(client,), daemon=True).start()
-
-    def _serve(self, client: socket.socket) -> None:
-        with contextlib.suppress(OSError), client:
-            with socket.create_connection(_endpoint(self.target)) as server:
-                self._link(client, server).run()
+        shut_down(source, to)
