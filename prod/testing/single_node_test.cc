@@ -156,39 +156,6 @@ TEST_F(SingleNodeTest, StatementsReadWriteAndFailWithTheirPosition) {
   EXPECT_THAT(syntax.err, Not(HasSubstr("terminate")));
 }
 
-TEST_F(SingleNodeTest, ATooLargeDetachDeleteNamesAStatementThatWorks) {
-  const std::unique_ptr<TestCluster> cluster = StartOne();
-  ASSERT_EQ(Cli(*cluster, {"exec", "CREATE (:Other)-[:T]->(:Other), (:Hub)"}).code, 0);
-  // It waits for the cluster version that large transactions need, too.
-  ASSERT_EQ(Cli(*cluster, {"exec", "CREATE INDEX FOR (o:Other) ON (o.name)"}).code, 0);
-  // Three keys for each relationship, and 1,000,000 for a transaction.
-  for (const int count : {250'000, 85'000}) {
-    const Finished made =
-        Cli(*cluster, {"exec", absl::StrCat("MATCH (h:Hub) UNWIND range(1, ", count,
-                                            ") AS i CREATE (h)-[:T]->(:Leaf)")});
-    ASSERT_EQ(made.code, 0) << made.err;
-  }
-  const std::string detach = "MATCH (h:Hub) DETACH DELETE h";
-  const Finished refused = Cli(*cluster, {"exec", detach});
-  EXPECT_EQ(refused.code, 1);
-  EXPECT_THAT(refused.err, HasSubstr("txn.write_keys_max (1000000)"));
-  const size_t begin = refused.err.find('`') + 1;
-  const size_t end = refused.err.find('`', begin);
-  ASSERT_NE(end, std::string::npos) << refused.err;
-
-  const std::string part = refused.err.substr(begin, end - begin);
-  for (int i = 0; i < 2; ++i) {
-    const Finished done = Cli(*cluster, {"exec", part});
-    EXPECT_THAT(done.out, HasSubstr("relationships deleted: 1000")) << part << "\n" << done.err;
-  }
-  const Finished rest = Cli(*cluster, {"exec", detach});
-  EXPECT_THAT(rest.out, HasSubstr("relationships deleted: 333000")) << rest.err;
-  EXPECT_EQ(Cli(*cluster, {"query", "MATCH ()-[r]->() RETURN count(r) AS n"}).out,
-            "n\n1\n(1 row)\n")
-      << "those of others are untouched";
-  EXPECT_EQ(Cli(*cluster, {"query", "MATCH (h:Hub) RETURN count(h) AS n"}).out, "n\n0\n(1 row)\n");
-}
-
 TEST_F(SingleNodeTest, WhatTheCliCantDoIsSaid) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   const Finished unknown = Cli(*cluster, {"fly"});

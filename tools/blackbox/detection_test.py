@@ -20,6 +20,7 @@ from checks import check_bank, check_lists, check_merges  # noqa: E402
 from clients import AUTO_COMMIT, EXPLICIT, MANAGED, Clients, Driver, Route  # noqa: E402
 from cuts import COMMIT, BoltLink, Cutter  # noqa: E402
 from history import UNKNOWN, History  # noqa: E402
+from prod.testing.launcher.cases import run_unit_tests  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Failure, Programs  # noqa: E402
 from prod.testing.launcher.relay import Relay  # noqa: E402
 from shopping import check_shop  # noqa: E402
@@ -151,4 +152,4 @@ class DetectionTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=[sys.argv[0], *sys.argv[4:]], buffer=True, verbosity=2)
+    run_unit_tests(sys.argv[4:])

@@ -18,6 +18,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from prod.testing.launcher.cases import run_unit_tests  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Programs, eventually  # noqa: E402
 from damage import make_wrapper  # noqa: E402
 
@@ -148,4 +149,4 @@ class DerivedFilesTest(unittest.TestCase):
 if __name__ == "__main__":
     os.environ["no_proxy"] = "127.0.0.1"
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
+    run_unit_tests(sys.argv[3:])

@@ -2,7 +2,7 @@
 // transaction adds: the statement that deletes the relationships in parts.
 //
 // The statement can be pasted: it runs as it stands, and deletes no relationship
-// but those of the node (single_node_test runs it).
+// but those of the node (long_jobs_test.py runs it).
 //
 // Pure function; thread-safe.
 #pragma once

@@ -14,6 +14,8 @@ must give the answers that follow from what was written.
 import argparse
 import contextlib
 import errno
+import functools
+import io
 import json
 import os
 import re
@@ -21,6 +23,7 @@ import shutil
 import socket
 import subprocess
 import sys
+import traceback
 from pathlib import Path
 from typing import Any, Callable
 
@@ -29,6 +32,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
 from prod.testing.compat import (analyzers, archives, features, history, kinds,  # noqa: E402
                                  operations)
+from prod.testing.launcher.cases import Outcome, run_all  # noqa: E402
 from prod.testing.launcher.nodes import (Cluster, Failure, Programs, attempt,  # noqa: E402
                                          eventually, expect_equal, retry, run)
 
@@ -362,6 +366,20 @@ class Cases:
                                     status=_EXIT_REPLAY_DIFFERS)
 
 
+def run_case(fixtures: Path, folders: list[str], case: str) -> Outcome:
+    def find(program: str) -> Path:
+        if path := shutil.which(program, path=os.pathsep.join(folders)):
+            return Path(path)
+        raise Failure(f"--bin: no folder holds {program}")
+
+    with contextlib.redirect_stdout(io.StringIO()) as logs, archives.scratch_folder() as folder:
+        try:
+            getattr(Cases(fixtures, find, folder), case)()
+        except Exception:
+            return False, logs.getvalue() + traceback.format_exc()
+    return True, ""
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--bin", type=os.path.abspath, action="append", required=True)
@@ -375,15 +393,7 @@ def main() -> None:
     cases = options.cases or stored
     if not cases or not set(cases) <= set(stored) & vars(Cases).keys():
         parser.error(f"cannot run the cases {cases}; {fixtures} has files for {stored}")
-
-    def find(program: str) -> Path:
-        return Path(shutil.which(program, path=os.pathsep.join(options.bin))
-                    or parser.error(f"--bin: no folder holds {program}"))
-
-    for case in cases:
-        with archives.scratch_folder() as folder:
-            getattr(Cases(fixtures, find, folder), case)()
-        print(f"{case} of {fixtures.name}: ok", flush=True)
+    run_all(functools.partial(run_case, fixtures, options.bin), cases)
 
 
 if __name__ == "__main__":

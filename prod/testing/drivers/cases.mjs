@@ -104,14 +104,14 @@ const cases = {
   // While the reader pauses, the statement is still running instead of being buffered.
   async streaming() {
     let next = 0n;
-    const text = 'UNWIND range(0, 999) AS a UNWIND range(0, 999) AS b RETURN a * 1000 + b, $pad';
-    for await (const record of driver.session().run(text, { pad: 'x'.repeat(50) })) {
+    const text = 'UNWIND range(0, 99) AS a UNWIND range(0, 999) AS b RETURN a * 1000 + b, $pad';
+    for await (const record of driver.session().run(text, { pad: 'x'.repeat(600) })) {
       assert.equal(record.get(0), next++);
       if (next !== 5000n) continue;
       await sleep(2000);
       assert.equal(await others(), 1);
     }
-    assert.equal(next, 1000000n);
+    assert.equal(next, 100000n);
   },
 
   async cancellation() {

@@ -52,30 +52,6 @@ class CommandsTest(DriverTestCase):
         self.start(query={"memory_budget": "16MiB"})
         self.drive("memory")
 
-    def test_the_statement_decides_whether_a_shifted_read_is_compared(self):
-        old, new = self.cluster(size=1), self.cluster()
-        old.start()
-        new.start()
-        old.cli("exec", "CREATE (:P {brand: 'rand', updated: '2024-02-29'})")
-        new.cli("migrate", "start", "--source", old.addresses())
-        new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
-        new.cli("migrate", "shift-reads", 100, "--compare-one-in=1")
-
-        def counts():
-            status = new.json("migrate", "status")
-            return status["reads_compared"], status["reads_not_compared"]
-
-        # A read that the primary answers is not counted, so each is repeated until one is.
-        def read_until(values, counted):
-            def holds():
-                new.rows(f"MATCH (p:P) RETURN {values}")
-                return counts()[counted] > 0
-            eventually("a read is counted", holds)
-
-        read_until("p.brand, date(p.updated), 'limit' AS sum", 0)
-        self.assertEqual(counts()[1], 0)
-        read_until("rand()", 1)
-
 
 if __name__ == "__main__":
     main()

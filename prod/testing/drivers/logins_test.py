@@ -147,11 +147,8 @@ class LoginsTest(ClusterTest):
         cluster = self.cluster(size=1)
         node = self.with_users(cluster)
         address = free_address()
-        proxy = subprocess.Popen(
-            [PROXY, "--listen", address, "--primary", node.client, "--shadow", free_address()],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(proxy.wait)
-        self.addCleanup(proxy.kill)
+        proxy = self.spawn(PROXY, "--listen", address, "--primary", node.client, "--shadow",
+                           free_address(), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         eventually("the proxy serves",
                    lambda: cluster.attempt("query", "RETURN 1", at=address).returncode == 0)
         self.check_client_port(proxy.pid, address, ["oversized", "anonymous", "wrong", "crowd"])
@@ -174,4 +171,4 @@ class LoginsTest(ClusterTest):
 
 
 if __name__ == "__main__":
-    main()
+    main(at_once=1)

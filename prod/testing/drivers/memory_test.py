@@ -20,4 +20,4 @@ class MemoryTest(DriverTestCase):
 
 
 if __name__ == "__main__":
-    main()
+    main(at_once=1)

@@ -3,7 +3,6 @@
 
 import json
 import socket
-import subprocess
 import time
 
 from driver_test_case import DRIVERS, OLD_DRIVER, DriverTestCase, main
@@ -21,10 +20,8 @@ class ProxyTest(DriverTestCase):
     script = "proxy.mjs"
 
     def start_proxy(self, bolt, primary, shadow, *flags):
-        proxy = subprocess.Popen([PROXY, "--listen", free_address(), "--bolt-listen", bolt,
-                                  "--primary", primary, "--shadow", shadow, *flags])
-        self.addCleanup(proxy.wait)
-        self.addCleanup(proxy.kill)
+        proxy = self.spawn(PROXY, "--listen", free_address(), "--bolt-listen", bolt,
+                           "--primary", primary, "--shadow", shadow, *flags)
         eventually("the proxy listens", lambda: is_listening(bolt))
         return proxy
 

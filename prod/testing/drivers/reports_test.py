@@ -60,4 +60,4 @@ class ReportsTest(DriverTestCase):
 
 
 if __name__ == "__main__":
-    main()
+    main(at_once=1)

@@ -30,6 +30,7 @@ PATIENCE_SECONDS = 90
 _PORTS = range(20_000, 32_000)
 _PORT_PROBES_MAX = 1000
 _EXIT_UNAVAILABLE = 3
+_POLL_SECONDS_MIN, _POLL_SECONDS_MAX = 0.05, 0.5
 
 _random = random.SystemRandom()
 _handed_out: set[str] = set()
@@ -59,14 +60,15 @@ def expect_equal(what: str, actual: object, expected: object) -> None:
 
 def retry(seconds: float, action: Callable[[], Result]) -> Result:
     """Repeats the action until it raises no Failure, and returns its result."""
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
     while True:
         try:
             return action()
         except Failure:
-            if time.monotonic() > deadline:
+            if (waited := time.monotonic() - began) > seconds:
                 raise
-        time.sleep(0.1)
+        # Most actions start a program, so a long wait must not repeat them often.
+        time.sleep(min(max(waited / 10, _POLL_SECONDS_MIN), _POLL_SECONDS_MAX))
 
 
 def eventually(what: str, holds: Callable[[], object], seconds: float = PATIENCE_SECONDS) -> None:

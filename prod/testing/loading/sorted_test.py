@@ -16,6 +16,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
 
+from prod.testing.launcher.cases import run_unit_tests  # noqa: E402
 from prod.testing.launcher.nodes import Cluster, Programs  # noqa: E402
 
 PEOPLE = 21_000
@@ -180,4 +181,4 @@ class SortedImportTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1])
+    run_unit_tests(sys.argv[3:])

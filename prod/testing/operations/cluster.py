@@ -8,9 +8,11 @@ import tempfile
 import threading
 import unittest
 from pathlib import Path
+from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
-from prod.testing.launcher.nodes import Cluster, Programs, eventually, get  # noqa: E402, F401
+from prod.testing.launcher.cases import CONCURRENT_CASES, run_unit_tests  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Node, Programs, eventually, get  # noqa: E402, F401
 
 SERVER, CLI, PROXY = (Path(word).resolve() for word in sys.argv[1:4])
 
@@ -28,7 +30,7 @@ class Writer(threading.Thread):
         self.start()
 
     def run(self) -> None:
-        while not self.done.wait(0.02):
+        while not self.done.wait(0.1):
             number = len(self.acknowledged) + len(self.errors)
             result = self.cluster.attempt(
                 "exec", f"CREATE (:W {{n: {number}}})-[:R]->(:V)", at=self.at)
@@ -68,10 +70,21 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(writer.done.set)
         return writer
 
+    def spawn(self, *command: object, **options: Any) -> subprocess.Popen[str]:
+        """Starts a program that ends with the test at the latest."""
+        process = self.enterContext(subprocess.Popen(list(map(str, command)), text=True, **options))
+        self.addCleanup(process.kill)
+        return process
+
+    def spawn_cli(self, cluster: Cluster, node: Node, *words: object,
+                  stdout: Any = subprocess.PIPE) -> subprocess.Popen[str]:
+        return self.spawn(CLI, "--address", node.client, *words, stdout=stdout,
+                          stderr=subprocess.PIPE, env={**os.environ, **cluster.env})
+
     def refused(self, result: subprocess.CompletedProcess[str], status: int, text: str) -> None:
         self.assertEqual(result.returncode, status, result.stderr)
         self.assertIn(text, result.stderr)
 
 
-def main() -> None:
-    unittest.main(argv=[sys.argv[0], *sys.argv[4:]], buffer=True, verbosity=2)
+def main(at_once: int = CONCURRENT_CASES) -> None:
+    run_unit_tests(sys.argv[4:], at_once)

@@ -2,7 +2,6 @@
 """The change feed across the switches of a live migration, through the write proxy."""
 
 import json
-import subprocess
 
 from cluster import CLI, PROXY, ClusterTest, main
 from prod.testing.launcher.nodes import eventually, free_address
@@ -16,12 +15,6 @@ class FeedMigrationTest(ClusterTest):
             cluster.start()
         eventually("the cluster version that continues the feed", lambda: all(
             cluster.json("cluster", "status")["cluster_version"] >= 10 for cluster in clusters))
-
-    def spawn(self, *command, **more):
-        process = subprocess.Popen(command, **more)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-        return process
 
     def changes(self, cluster, cursor):
         output = cluster.cli("--format", "jsonl", "changes", "--from", cursor, "--until-now")

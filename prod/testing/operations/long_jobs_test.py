@@ -1,12 +1,10 @@
 #!/usr/bin/env python3
-"""Statements in batches, scans of replicas and a full backup on real nodes that fail meanwhile."""
+"""Very large statements, and batches, scans and a full backup on nodes that fail meanwhile."""
 
-import os
 import re
 import signal
-import subprocess
 
-from cluster import CLI, SERVER, ClusterTest, eventually, main
+from cluster import SERVER, ClusterTest, eventually, main
 from prod.testing.launcher.nodes import attempt
 
 ENDLESS = ("UNWIND range(1, 1000000000) AS i CALL (i) {{ CALL apoc.util.sleep(5) "
@@ -14,14 +12,6 @@ ENDLESS = ("UNWIND range(1, 1000000000) AS i CALL (i) {{ CALL apoc.util.sleep(5)
 
 
 class LongJobsTest(ClusterTest):
-    def spawn(self, node, statement):
-        process = subprocess.Popen([CLI, "exec", statement], text=True, stdout=subprocess.PIPE,
-                                   stderr=subprocess.PIPE,
-                                   env={**os.environ, "GRAPHDB_ADDRESS": node.client})
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        return process
-
     def await_progress(self, cluster):
         show = "SHOW TRANSACTIONS YIELD statusDetails"
         eventually("batches are listed", lambda: any(
@@ -39,7 +29,7 @@ class LongJobsTest(ClusterTest):
         self.assertEqual(result.returncode, 1)
         self.assertNotRegex(result.stderr, "majority|Nothing was changed")
 
-        process = self.spawn(cluster.nodes[0], ENDLESS.format(label="I"))
+        process = self.spawn_cli(cluster, cluster.nodes[0], "exec", ENDLESS.format(label="I"))
         eventually("batches commit", lambda: cluster.value("MATCH (n:I) RETURN count(n)") > 20)
         process.send_signal(signal.SIGINT)
         self.assertRegex(process.communicate()[1], "^graphdb-cli: Committed: .*interrupted")
@@ -50,7 +40,7 @@ class LongJobsTest(ClusterTest):
         cluster.start()
         self.check_errors(cluster)
         cluster.cli("exec", "UNWIND range(1, 400) AS i CREATE (:L {visits: 0})")
-        process = self.spawn(cluster.nodes[0], (
+        process = self.spawn_cli(cluster, cluster.nodes[0], "exec", (
             "MATCH (n:L) CALL (n) { CALL apoc.util.sleep(5) SET n.visits = n.visits + 1 } "
             "IN TRANSACTIONS OF 10 ROWS"))
         visited = "MATCH (n:L {visits: 1}) RETURN count(n)"
@@ -61,8 +51,28 @@ class LongJobsTest(ClusterTest):
         self.assertEqual(cluster.value(visited), 400)
         self.refused(cluster.attempt("stats", "--digest"), 3, "3 replicas could not be compared")
 
-        process = self.spawn(cluster.nodes[0], ENDLESS.format(label="P"))
+        process = self.spawn_cli(cluster, cluster.nodes[0], "exec", ENDLESS.format(label="P"))
         self.await_progress(cluster)
+
+    def test_a_detach_delete_above_the_limit_names_a_statement_that_works(self):
+        cluster = self.cluster(1)
+        cluster.start()
+        cluster.flags = ["--timeout", "600"]
+        cluster.cli("exec", "CREATE (:Other)-[:T]->(:Other), (:Hub)")
+        # This waits for the cluster version that large transactions need.
+        cluster.cli("exec", "CREATE INDEX FOR (o:Other) ON (o.name)")
+        for count in (250_000, 85_000):  # Each relationship has three keys.
+            cluster.cli("exec", f"MATCH (h:Hub) UNWIND range(1, {count}) AS i "
+                                "CREATE (h)-[:T]->(:Leaf)")
+        detach = "MATCH (h:Hub) DETACH DELETE h"
+        result = cluster.attempt("exec", detach)
+        self.refused(result, 1, "txn.write_keys_max (1000000)")
+        for _ in range(2):
+            self.assertIn("relationships deleted: 1000",
+                          cluster.cli("exec", result.stderr.split("`")[1]))
+        self.assertIn("relationships deleted: 333000", cluster.cli("exec", detach))
+        self.assertEqual(cluster.value("MATCH ()-[r]->() RETURN count(r)"), 1)
+        self.assertEqual(cluster.value("MATCH (h:Hub) RETURN count(h)"), 0)
 
     def test_a_full_backup_continues_after_a_restart(self):
         cluster, target = self.cluster(1), self.folder() / "target"

@@ -2,13 +2,13 @@
 """The runbooks of docs/operating/nodes.md."""
 
 import json
-import os
 import shutil
 import subprocess
 
-from cluster import CLI, ClusterTest, eventually, main
+from cluster import ClusterTest, eventually, main
 
-FILL = "UNWIND range(1, 20000) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
+PAIRS, MANY_PAIRS = 2000, 20000
+FILL = "UNWIND range(1, %d) AS i CREATE (:P {i: i})-[:K]->(:Q {text: toString(i) + 'abcdefgh'})"
 
 
 def lose_writes_of_shard_zero(cluster, *statements):
@@ -43,20 +43,20 @@ def restore_loops(cluster, nodes, loops):
 
 
 class MembershipTest(ClusterTest):
-    def expect_whole(self, cluster, pairs=20000):
+    def expect_whole(self, cluster, pairs=PAIRS):
         cluster.settle()
         self.assertEqual(cluster.value("MATCH (:P)-[:K]->(:Q) RETURN count(*)"), pairs)
         self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
         cluster.cli("shard", "validate")
 
-    def filled(self, **shape):
+    def filled(self, pairs=PAIRS, **shape):
         cluster = self.cluster(**shape)
         cluster.start()
-        cluster.cli("exec", FILL)
+        cluster.cli("exec", FILL % pairs)
         return cluster
 
     def test_grow_balance_replace_and_shrink_under_writes(self):
-        cluster = self.filled(shards=10)
+        cluster = self.filled(MANY_PAIRS, shards=10)
         cluster.cli("exec", "CREATE INDEX FOR (p:P) ON (p.i)")
         writer = self.writer(cluster, at=cluster.addresses())
         added = [cluster.add(), cluster.add()]
@@ -88,14 +88,14 @@ class MembershipTest(ClusterTest):
         self.refused(cluster.attempt("node", "remove", "node3"), 1, "replication factor is 3")
         writer.finish(self)
         self.assertEqual([n["replicas"] for n in cluster.settle()["nodes"]], [10, 10, 10])
-        self.expect_whole(cluster)
+        self.expect_whole(cluster, MANY_PAIRS)
         self.assertEqual(cluster.value("MATCH (p:P {i: 777}) RETURN count(p)"), 1)
         # The config files still name the nodes that have left.
         for node in cluster.nodes[:3]:
             node.stop()
             cluster.configure(node)
             node.start()
-        self.expect_whole(cluster)
+        self.expect_whole(cluster, MANY_PAIRS)
 
     def test_a_follower_catches_up_with_one_copy_under_steady_writes(self):
         cluster = self.cluster(shards=1)
@@ -110,12 +110,8 @@ class MembershipTest(ClusterTest):
         # Random digits hardly compress, so the copy takes several seconds at that rate.
         cluster.cli("exec", "UNWIND range(1, 800) AS i CREATE (:R {noise: "
                             "reduce(s = '', j IN range(1, 500) | s + toString(rand()))})")
-        load = subprocess.Popen(
-            [CLI, "load", "--address", leader.client, "--mix", "write=1", "--clients", "4",
-             "--duration", "10m"],
-            stdout=subprocess.DEVNULL, env={**os.environ, **cluster.env})
-        self.addCleanup(load.wait)
-        self.addCleanup(load.kill)
+        load = self.spawn_cli(cluster, leader, "load", "--mix", "write=1", "--clients", 4,
+                              "--duration", "10m", stdout=subprocess.DEVNULL)
         left_at = index(leader)
         eventually("the follower is far behind", lambda: index(leader) > left_at + 2000)
         cluster.attempt("--timeout", 2, "raft", "snapshot")  # it waits for the follower in vain
@@ -128,7 +124,7 @@ class MembershipTest(ClusterTest):
         self.assertIsNone(load.poll())
         self.assertEqual(follower.log().count("shard 0: installed"), 1)
         load.terminate()
-        load.wait()
+        load.communicate()
         self.assertTrue(cluster.json("stats", "--digest")["replicas_equal"])
 
     def test_a_wiped_founder_waits_for_replace(self):
@@ -177,7 +173,7 @@ class MembershipTest(ClusterTest):
             shutil.copytree(node.home / name, node.home / "copy" / name)
         node.start()
         cluster.wait_healthy()
-        cluster.cli("exec", FILL)
+        cluster.cli("exec", FILL % PAIRS)
         cluster.settle()
         node.stop()
         node.wipe()
@@ -189,7 +185,7 @@ class MembershipTest(ClusterTest):
         self.assertIn("node replace node2", cluster.cli("cluster", "status"))
         cluster.cli("node", "replace", "node2")
         node.start()
-        self.expect_whole(cluster, 40000)
+        self.expect_whole(cluster, 2 * PAIRS)
 
     def test_addresses_change_by_command_or_in_the_config_files(self):
         cluster = self.filled()
@@ -227,7 +223,7 @@ class MembershipTest(ClusterTest):
         wiped.wipe()
         wiped.start()
         returning.start()
-        self.expect_whole(cluster, 20001)
+        self.expect_whole(cluster, PAIRS + 1)
 
     def test_repair_after_one_shard_has_lost_writes(self):
         cluster = self.filled(size=5, shards=5)

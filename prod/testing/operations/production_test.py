@@ -3,7 +3,6 @@
 
 import json
 import os
-import subprocess
 import time
 from pathlib import Path
 
@@ -29,11 +28,8 @@ class ProductionTest(ClusterTest):
         self.assertEqual(self.changes(cluster, "now"), [])
         file = cluster.folder / "changes"
         with open(file, "w") as output:
-            follower = subprocess.Popen(
-                [CLI, "--address", cluster.addresses(), "--format", "jsonl", "changes", "--from",
-                 "oldest"], stdout=output)
-        self.addCleanup(follower.wait)
-        self.addCleanup(follower.kill)
+            self.spawn(CLI, "--address", cluster.addresses(), "--format", "jsonl", "changes",
+                       "--from", "oldest", stdout=output)
         writer = self.writer(cluster, cluster.nodes[2].client)
         eventually("changes arrive", file.read_text)
         cluster.nodes[0].kill()

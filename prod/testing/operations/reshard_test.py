@@ -2,7 +2,7 @@
 """Resharding: a live migration from three nodes with two shards to three nodes with five.
 
 The test follows docs/operating/resharding.md while a client writes through the proxy, and checks
-each row of that page's table of what moves.
+each row of that page's table of what moves. Both sides have users.
 """
 
 import json
@@ -51,9 +51,7 @@ class ReshardTest(ClusterTest):
             "listen_addr": self.proxy,
             "primary": {"addresses": self.old.addresses().split(","), **login},
             "shadow": {"addresses": self.new.addresses().split(","), **login}}))
-        proxy = subprocess.Popen([PROXY, "--config", self.new.folder / "proxy.yaml"])
-        self.addCleanup(proxy.wait)
-        self.addCleanup(proxy.kill)
+        self.spawn(PROXY, "--config", self.new.folder / "proxy.yaml")
         eventually("the proxy serves",
                    lambda: self.old.attempt("stats", at=self.proxy).returncode == 0)
 
@@ -67,6 +65,8 @@ class ReshardTest(ClusterTest):
             MATCH (a:Person), (b:Person {{n: a.n % {PEOPLE} + 1}}) CREATE (a)-[:KNOWS]->(b);""")
 
     def switch(self, step):
+        self.refused(self.old.attempt("exec", "CREATE ()", at=self.proxy, GRAPHDB_USER=""), 1,
+                     "requires")
         self.new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
         eventually(step, lambda: self.new.attempt("migrate", step).returncode == 0)
 
@@ -115,6 +115,7 @@ class ReshardTest(ClusterTest):
         cursor = changes(old, "oldest")[-1]["cursor"]
 
         self.switch("cutover")
+        self.assertIn("Migration: primary", new.cli("cluster", "status"))
         self.check_primary(new, elements, definitions)
         elements = self.replace_relationships(new, 2, used_ids)
         self.switch("rollback")
@@ -128,6 +129,7 @@ class ReshardTest(ClusterTest):
         self.check_primary(new, elements, definitions)
         writer.finish(self)
 
+        self.assertIn("ada", new.cli("migrate", "audit"))
         continued = changes(new, cursor)
         self.assertEqual(continued[:len(feed)], feed)
         written = [change["node"]["properties"]["n"] for commit in continued

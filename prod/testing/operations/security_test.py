@@ -255,35 +255,6 @@ class SecurityTest(ClusterTest):
         cluster.wait_healthy()
         self.assertTrue(all(node.running() for node in cluster.members))
 
-    def test_live_migration_through_the_proxy(self):
-        old, new = self.cluster(size=1), self.cluster()
-        password = new.folder / "password"
-        password.write_text(PASSWORD)
-        login = {"user": "ada", "password_file": str(password)}
-        new.more = lambda node: {"migration": login}
-        for side in (old, new):
-            side.start()
-            add_admin(side)
-        listen = free_address()
-        (new.folder / "proxy.yaml").write_text(json.dumps({
-            "listen_addr": listen, "primary": {"addresses": [old.addresses()], **login},
-            "shadow": {"addresses": new.addresses().split(","), **login}}))
-        proxy = subprocess.Popen([PROXY, "--config", new.folder / "proxy.yaml"],
-                                 stderr=subprocess.DEVNULL)
-        self.addCleanup(proxy.wait)
-        self.addCleanup(proxy.kill)
-        writer = self.writer(old, at=listen)
-        new.cli("migrate", "start", "--source", old.addresses())
-        new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
-        new.cli("migrate", "verify")
-        for _ in range(2):
-            self.refused(old.attempt("exec", "CREATE ()", at=listen, GRAPHDB_USER=""), 1,
-                         "requires")
-            new.attempt("migrate", "cutover")
-        self.assertIn("Migration: primary", new.cli("cluster", "status"))
-        writer.finish(self)
-        self.assertIn("ada", new.cli("migrate", "audit"))
-
     def test_the_proxy_follows_a_change_of_ca_on_both_sides(self):
         sides = {"primary": self.cluster(size=1), "shadow": self.cluster(size=1)}
         proxy = types.SimpleNamespace(metrics=free_address())
@@ -307,9 +278,7 @@ class SecurityTest(ClusterTest):
                             "tls": {"enabled": True, "ca_file": str(trusted)}}
         file = self.folder() / "proxy.yaml"
         file.write_text(json.dumps(config))
-        process = subprocess.Popen([PROXY, "--config", file], stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.spawn(PROXY, "--config", file, stderr=subprocess.DEVNULL)
         await_sides_up(2)
         for side in sides.values():
             side.kill()
@@ -360,8 +329,12 @@ class FirstUserTest(ClusterTest):
         self.assertIn('"cluster_id": ""', cluster.attempt(
             "--format=json", "cluster", "status").stdout)
         for other in {"GRAPHDB_USER": "ada"}, {"GRAPHDB_PASSWORD": "another"}:
-            self.refused(cluster.attempt("--timeout", 2, "cluster", "status", **other), 3,
-                         "no users yet")
+            def is_told_to_wait():
+                """On a busy machine, the timeout can end before the first answer."""
+                result = cluster.attempt("--timeout", 2, "cluster", "status", **other)
+                self.assertEqual(result.returncode, 3, result.stderr)
+                return "no users yet" in result.stderr
+            eventually("the node says that it has no users yet", is_told_to_wait)
         for node in cluster.nodes[::2]:
             node.start()
         self.await_ready(*cluster.nodes)
