@@ -1,5 +1,5 @@
 // csv_to_snapshot: converts the graph of the peer benchmarks into a snapshot file, which is the
-// input of bench/compare_migration.
+// input of the migration benchmarks.
 //
 //   csv_to_snapshot persons.csv knows.csv > graph.json
 //

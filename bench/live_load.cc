@@ -1,4 +1,4 @@
-// live_load: the clients of bench/live_migration. Each client reads or updates random nodes of the
+// live_load: the clients of the live migration benchmark. Each reads or updates random nodes of the
 // benchmark graph through the client library, until standard input is closed.
 //
 // It prints "ready" when every client has had an answer. At the end it prints one line for each

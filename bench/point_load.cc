@@ -1,4 +1,4 @@
-// point_load: the asynchronous gRPC client of bench/compare_etcd. One thread keeps one call in
+// point_load: the asynchronous gRPC client of bench/point_load.py. One thread keeps one call in
 // flight for each client. A client sends its calls to the addresses in turn, over one connection to
 // each. Every client has keys of its own, so writes do not conflict.
 //

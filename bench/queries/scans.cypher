@@ -1,4 +1,4 @@
-// Scans and aggregates. bench/queries_runner.mjs describes the format.
+// Scans and aggregates. bench/client/queries.mjs describes the format.
 
 // query: Filter
 MATCH (m:Comment) WHERE m.length > 40 AND m.browserUsed = 'Chrome' RETURN count(*)

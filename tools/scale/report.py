@@ -5,7 +5,7 @@ import statistics
 from pathlib import Path
 from typing import Any
 
-from bench.harness import Figure, print_markdown, report
+from bench.figures import Figure, print_markdown, report
 from database import NODE_MEMORY_BYTES
 from plan import MIB, Impossible
 

@@ -1,0 +1,1 @@
+"""The benchmark runner. README.md in this folder says how to use and extend it."""

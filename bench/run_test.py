@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Tests bench/run: its verdicts, its tables, and tiny cases on the real programs.
+
+Usage: run_test.py GRAPHDB GRAPHDB_CLI POINT_LOAD
+"""
+
+import math
+import os
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).absolute().parents[1]
+sys.path[0] = str(ROOT)
+from bench import page  # noqa: E402
+from bench.figures import Bar, compare, paired, ratio, take_turns  # noqa: E402
+from bench.processes import launcher  # noqa: E402
+from bench.suites import SUITES  # noqa: E402
+
+PAGE = "before\n<!-- bench/run spill -->\n{}<!-- end -->\n<!-- bench/run aged -->\n<!-- end -->\n"
+
+
+class RunTest(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR"))
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.page = self.folder / "page.md"
+        self.page.write_text(PAGE.format("old\n"))
+        for program in sys.argv[1:]:
+            (self.folder / Path(program).name).symlink_to(Path(program).absolute())
+
+    def bench(self, status, *words):
+        result = launcher.attempt(sys.executable, ROOT / "bench/run", *words, *(
+            f"--{flag}={self.folder}" for flag in ("programs", "baseline", "tools", "work")))
+        self.assertIn(result.returncode, status, result.stderr)
+        return result.stdout + result.stderr
+
+    def test_limits_apply_to_the_ratios_of_alternating_turns(self):
+        clock = iter(range(6))
+        self.assertEqual(take_turns("ab", 3, lambda _: next(clock)), [[0, 3, 4], [1, 2, 5]])
+        self.assertEqual(paired("", [2, 3, 40], [1, 9, 10], "s").value, 2)
+        self.assertTrue(compare("", 1, math.inf, "s", Bar(2)).missed())
+        for at_least, missed in ((False, [False, True, True]), (True, [True, False, True])):
+            self.assertEqual([ratio("", value, Bar(2, 1, at_least)).missed()
+                              for value in (1, 3, math.inf)], missed)
+
+    def test_a_table_replaces_only_its_predecessor_and_shows_missed_details(self):
+        page.write(self.page, "spill", [compare("a", 1500, 0.5, "ms"), ratio("b", 1).detail(),
+                                        ratio("c", 3.0, Bar(2)).detail()], "how")
+        self.assertEqual(self.page.read_text(), PAGE.format(
+            "| Figure | Measured | Baseline | Ratio |\n|---|--:|--:|--:|\n"
+            "| a | 1.50 s | 500 µs | 3,000 |\n| c |  |  | 3.00 |\n\nhow\n"))
+
+    def test_the_manual_has_a_table_for_each_suite(self):
+        for name in SUITES:
+            page.find_table((ROOT / "docs/performance.md").read_text(), name)
+
+    def test_bad_arguments_change_nothing(self):
+        for name, message in (("spil", "no suite"), ("spill/sort", "all cases"), ("cpu", "lacks")):
+            self.assertIn(message, self.bench([2], name, "--write", self.page))
+        self.assertEqual(self.page.read_text(), PAGE.format("old\n"))
+
+    def test_a_run_writes_its_method_commit_and_machine(self):
+        self.page.write_text("<!-- bench/run small-work -->\n<!-- end -->\n")
+        self.bench([0, 1], "small-work", "--scale=0.001", "--write", self.page)
+        self.assertRegex(self.page.read_text(), r"(?s)\| `OR` of three keys \| \d.*"
+                         r"--scale 0.001`: A row .*Measured with commit .* cores of ")
+
+    def test_two_builds_are_compared(self):
+        self.assertRegex(self.bench([0], "--smoke", "cpu"), r"`SET` \| [\d,.]+ µs \| [\d,.]+ µs")
+
+    @unittest.skipUnless("GRAPHDB_DRIVERS" in os.environ, "GRAPHDB_DRIVERS is not set")
+    def test_the_javascript_client_runs(self):
+        (self.folder / "packages").symlink_to(os.environ["GRAPHDB_DRIVERS"])
+        os.environ["PATH"] += os.pathsep + os.environ["GRAPHDB_DRIVERS"]  # It has a link to node.
+        self.assertIn("commits/s", self.bench([0], "--smoke", "contention/counter"))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1])
