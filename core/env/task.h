@@ -28,17 +28,41 @@
 #include <exception>
 #include <memory>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "core/base/check.h"
 
 namespace graphdb {
+namespace task_internal {
+
+// The value of a task that has ended.
+template <typename T>
+struct Result {
+  template <typename U>
+  void return_value(U&& result) {
+    value.emplace(std::forward<U>(result));
+  }
+  T Take() {
+    GRAPHDB_CHECK(value.has_value()) << "a task ended without a value";
+    return *std::move(value);
+  }
+
+  std::optional<T> value;
+};
+
+template <>
+struct Result<void> {
+  void return_void() {}
+  void Take() {}
+};
+
+}  // namespace task_internal
 
 template <typename T>
 class [[nodiscard]] Task {
  public:
-  struct promise_type {
-    std::optional<T> value;
+  struct promise_type : task_internal::Result<T> {
     std::coroutine_handle<> continuation = std::noop_coroutine();
 
     Task get_return_object() {
@@ -53,10 +77,6 @@ class [[nodiscard]] Task {
       void await_resume() noexcept {}
     };
     FinalAwaiter final_suspend() noexcept { return {}; }
-    template <typename U>
-    void return_value(U&& result) {
-      value.emplace(std::forward<U>(result));
-    }
     void unhandled_exception() { std::terminate(); }
   };
 
@@ -74,10 +94,7 @@ class [[nodiscard]] Task {
     handle_.promise().continuation = waiter;
     return handle_;
   }
-  T await_resume() {
-    GRAPHDB_CHECK(handle_.promise().value.has_value()) << "a task ended without a value";
-    return *std::move(handle_.promise().value);
-  }
+  T await_resume() { return handle_.promise().Take(); }
 
  private:
   explicit Task(std::coroutine_handle<promise_type> handle) : handle_(handle) {}
@@ -111,6 +128,17 @@ class Completion {
   std::shared_ptr<State> state_;
 };
 
+template <>
+class Completion<void> : private Completion<bool> {
+ public:
+  void Resolve() { Completion<bool>::Resolve(true); }
+  using Completion<bool>::resolved;
+
+  using Completion<bool>::await_ready;
+  using Completion<bool>::await_suspend;
+  void await_resume() {}
+};
+
 namespace task_internal {
 
 struct Detached {
@@ -125,7 +153,12 @@ struct Detached {
 
 template <typename T, typename Done>
 Detached RunDetached(Task<T> task, Done done) {
-  done(co_await task);
+  if constexpr (std::is_void_v<T>) {
+    co_await task;
+    done();
+  } else {
+    done(co_await task);
+  }
 }
 
 }  // namespace task_internal
@@ -134,6 +167,10 @@ Detached RunDetached(Task<T> task, Done done) {
 template <typename T, typename Done>
 void Spawn(Task<T> task, Done done) {
   task_internal::RunDetached<T, Done>(std::move(task), std::move(done));
+}
+
+inline void Spawn(Task<void> task) {
+  Spawn(std::move(task), [] {});
 }
 
 }  // namespace graphdb

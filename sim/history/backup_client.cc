@@ -34,11 +34,11 @@ Task<v1::AdminResponse> BackupClient::Insist(v1::BackupRequest request) {
       if (answer.has_backup()) caller_.issued[asked] = Timestamp(answer.backup().present());
       co_return answer;
     }
-    (void)co_await caller_.Pause(Duration::Milliseconds(500));
+    co_await caller_.Pause(Duration::Milliseconds(500));
   }
 }
 
-Task<bool> BackupClient::Run() {
+Task<void> BackupClient::Run() {
   Random& rng = caller_.rng();
   v1::BackupRequest request;
   v1::StartBackup& start = *request.mutable_start();
@@ -52,7 +52,7 @@ Task<bool> BackupClient::Run() {
   (void)co_await Insist(request);
   request.set_status(true);
   for (uint64_t goal = 0;;) {  // the run's limits end it
-    (void)co_await caller_.Pause(kPollEveryMax);
+    co_await caller_.Pause(kPollEveryMax);
     const bool finishing = caller_.finishing;
     const v1::AdminResponse answer = co_await Insist(request);
     const v1::BackupStatus& status = answer.backup();
@@ -68,7 +68,6 @@ Task<bool> BackupClient::Run() {
     Fail("`backup verify` reports: " + problem);
   request.set_stop(true);
   (void)co_await Insist(request);
-  co_return true;
 }
 
 void BackupClient::CheckTarget(const v1::BackupStatus& status) {

@@ -23,7 +23,7 @@ class BackupClient {
   explicit BackupClient(Caller& caller) : caller_(caller) {}
 
   // Ends after Caller::finishing has been set, when it has stopped the backup.
-  Task<bool> Run();
+  Task<void> Run();
   MaybeViolation Judge(const VersionHistory& model) const;
 
  private:

@@ -43,12 +43,12 @@ class Caller {
     return answer;
   }
 
-  Completion<bool> Pause(Duration most) {
-    Completion<bool> over;
+  Completion<void> Pause(Duration most) {
+    Completion<void> over;
     most = Duration::Milliseconds(PacedMs(most.milliseconds()));
     const Duration time = finishing ? Duration::Milliseconds(100) : rng_.UniformDuration(most);
     world_.loop().After(time, world_.ClientLife(kReliableClient), "history.wait",
-                        [over]() mutable { over.Resolve(true); });
+                        [over]() mutable { over.Resolve(); });
     return over;
   }
 

@@ -4,7 +4,7 @@
 
 namespace graphdb::sim {
 
-Task<bool> FeedClient::Run() {
+Task<void> FeedClient::Run() {
   for (;;) {  // the run's limits end it
     const bool finishing = caller_.finishing;
     v1::ClientRequest request;
@@ -20,12 +20,12 @@ Task<bool> FeedClient::Run() {
     reader.backlog = [] { return size_t{0}; };
     auto call = caller_.Call(request, std::move(reader));
     const CallResult result = co_await call;
-    if (HasExpired(result.response.error())) co_return true;
+    if (HasExpired(result.response.error())) co_return;
     if (caller_.Accept(result, "feed")) {
       Take(result.response.admin().changes());
-      if (finishing) co_return true;
+      if (finishing) co_return;
     }
-    (void)co_await caller_.Pause(Duration::Seconds(3));
+    co_await caller_.Pause(Duration::Seconds(3));
   }
 }
 

@@ -16,7 +16,7 @@ class FeedClient {
   explicit FeedClient(Caller& caller) : caller_(caller) {}
 
   // Ends after Caller::finishing has been set, when it has every commit.
-  Task<bool> Run();
+  Task<void> Run();
   MaybeViolation Judge(const VersionHistory& model) const;
 
  private:

@@ -111,11 +111,11 @@ Task<bool> FileClient::AskForHolds(bool releases) {
   co_return true;
 }
 
-Task<bool> FileClient::Run() {
+Task<void> FileClient::Run() {
   Random& rng = caller_.rng();
   const bool chain = rng.Chance(1, 6);
   while (!caller_.finishing && files_.size() < (chain ? kChainFiles : kOtherFiles)) {
-    (void)co_await caller_.Pause(Duration::Milliseconds(chain ? 20 : 800));
+    co_await caller_.Pause(Duration::Milliseconds(chain ? 20 : 800));
     const uint64_t dice = rng.Below(chain ? 30 : 8);
     auto step = files_.empty() || dice == 0 ? Take({}, Timestamp(), true)
                 : dice < 3                  ? AskForHolds(rng.Chance(2, 3))
@@ -123,7 +123,6 @@ Task<bool> FileClient::Run() {
     (void)co_await std::move(step);
   }
   if (deltas_ > kDeltasWithHolds) GRAPHDB_COVER("run.many_deltas");
-  co_return true;
 }
 
 MaybeViolation FileClient::Judge(const VersionHistory& model) const {

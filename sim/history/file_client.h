@@ -20,7 +20,7 @@ class FileClient {
  public:
   explicit FileClient(Caller& caller) : caller_(caller) {}
 
-  Task<bool> Run();
+  Task<void> Run();
   MaybeViolation Judge(const VersionHistory& model) const;
 
  private:

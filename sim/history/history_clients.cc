@@ -4,9 +4,9 @@ namespace graphdb::sim {
 
 void HistoryClients::Start() {
   const RunOptions& options = caller_.world().options();
-  const auto start = [this](Task<bool> client) {
+  const auto start = [this](Task<void> client) {
     ++running_;
-    Spawn(std::move(client), [this](bool) { --running_; });
+    Spawn(std::move(client), [this] { --running_; });
   };
   if (options.knobs.history_seconds > 0 && caller_.dense()) start(times_.Run());
   if (options.backup_keep == Duration()) return;

@@ -21,17 +21,17 @@ Task<Timestamp> PastClient::AskForOldest() {
         found == std::string::npos ? "" : message.substr(found + kBeforeNumber.size());
     uint64_t oldest = 0;
     if (absl::SimpleAtoi(rest.substr(0, rest.find('.')), &oldest)) co_return Timestamp(oldest);
-    (void)co_await caller_.Pause(Duration::Seconds(1));
+    co_await caller_.Pause(Duration::Seconds(1));
   }
   co_return Timestamp();
 }
 
-Task<bool> PastClient::Run() {
+Task<void> PastClient::Run() {
   const Duration sure = Duration::Seconds(caller_.world().options().knobs.history_seconds) / 2;
-  if (sure == Duration()) co_return true;
+  if (sure == Duration()) co_return;
   const Timestamp first = co_await AskForOldest();
   while (first != Timestamp()) {  // the run's limits end it
-    (void)co_await caller_.Pause(Duration::Seconds(5));
+    co_await caller_.Pause(Duration::Seconds(5));
     const bool finishing = caller_.finishing;
     // Some reads race with the collection of their versions.
     Timestamp at = caller_.IssuedWithin(finishing || caller_.rng().Chance(1, 2) ? sure : sure * 3);
@@ -55,7 +55,6 @@ Task<bool> PastClient::Run() {
       reading.nodes.insert(row.values(0).node_value().SerializeAsString());
     if (finishing) break;
   }
-  co_return true;
 }
 
 MaybeViolation PastClient::Judge(const VersionHistory& model) const {

@@ -20,7 +20,7 @@ class PastClient {
   explicit PastClient(Caller& caller) : caller_(caller) {}
 
   // Ends after Caller::finishing has been set, when it has read the oldest moment that it may.
-  Task<bool> Run();
+  Task<void> Run();
   MaybeViolation Judge(const VersionHistory& model) const;
 
  private:

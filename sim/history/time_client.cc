@@ -53,34 +53,33 @@ Task<Timestamp> TimeClient::Read(std::string moment) {
   co_return Timestamp(result.response.commit_timestamp());
 }
 
-Task<bool> TimeClient::CheckTime(Sample sample, bool after) {
+Task<void> TimeClient::CheckTime(Sample sample, bool after) {
   const World& world = caller_.world();
-  if (DriftUntil(world, world.now()) > kDriftMax) co_return false;
+  if (DriftUntil(world, world.now()) > kDriftMax) co_return;
   const Duration drift = DriftUntil(world, sample.answered);
   const int64_t ms = after ? (sample.answered + drift).milliseconds() + 1
                            : (sample.asked - drift).milliseconds() - 1;
   const std::string time = cluster::MomentTimeText(ClockModel().wall_unix_ms_at_start + ms);
   const Timestamp at = co_await Read(time);
-  if (caller_.ClockWasSet() || (after && sample.losses != losses_)) co_return false;
+  if (caller_.ClockWasSet() || (after && sample.losses != losses_)) co_return;
   const Duration retention = Duration::Seconds(world.options().knobs.history_seconds);
   if (after && too_old_ && world.now() - sample.asked < retention / 2) {
     caller_.Fail(Violation{"past", "a read at " + time + " was refused within the retention"});
   }
-  if (at == Timestamp()) co_return false;
+  if (at == Timestamp()) co_return;
   if (after && sample.term != served_term_) GRAPHDB_COVER("past.time_before_transfer");
-  if ((at >= sample.timestamp) == after) co_return true;
+  if ((at >= sample.timestamp) == after) co_return;
   caller_.Fail(Mismatch(
       "past", "a read at " + time,
       absl::StrCat(after ? "at least" : "less than", " timestamp ", sample.timestamp.value()),
       TimestampText(at)));
-  co_return false;
 }
 
-Task<bool> TimeClient::Run() {
+Task<void> TimeClient::Run() {
   Random& rng = caller_.rng();
   bool past_is_kept = false;
   while (!caller_.finishing) {
-    (void)co_await caller_.Pause(Duration::Milliseconds(200));
+    co_await caller_.Pause(Duration::Milliseconds(200));
     Sample sample{{}, caller_.world().now(), {}, caller_.MetaTerm(), losses_};
     sample.timestamp = co_await Read("");
     sample.answered = caller_.world().now();
@@ -88,16 +87,15 @@ Task<bool> TimeClient::Run() {
     if (past_is_kept) samples_.push_back(sample);
     if (samples_.size() > 1 && samples_.rbegin()[1].term != sample.term) {
       // The last marks of a leader are the most likely to be lost.
-      (void)co_await CheckTime(samples_.rbegin()[1], /*after=*/true);
+      co_await CheckTime(samples_.rbegin()[1], /*after=*/true);
     } else if (!past_is_kept || rng.Chance(1, 3)) {
       const Timestamp at = co_await Read(absl::StrCat(sample.timestamp.value()));
       past_is_kept = past_is_kept || at != Timestamp();
     } else if (rng.Chance(1, 2)) {
       const Sample earlier = samples_[rng.Below(samples_.size())];
-      (void)co_await CheckTime(earlier, /*after=*/rng.Chance(2, 3));
+      co_await CheckTime(earlier, /*after=*/rng.Chance(2, 3));
     }
   }
-  co_return true;
 }
 
 }  // namespace graphdb::sim

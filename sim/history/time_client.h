@@ -24,7 +24,7 @@ class TimeClient {
   explicit TimeClient(Caller& caller) : caller_(caller) {}
 
   // Ends after Caller::finishing has been set.
-  Task<bool> Run();
+  Task<void> Run();
 
  private:
   struct Sample {
@@ -37,7 +37,7 @@ class TimeClient {
 
   // Returns the timestamp of a read at the moment, or 0 if it failed. An empty moment is now.
   Task<Timestamp> Read(std::string moment);
-  Task<bool> CheckTime(Sample sample, bool after);
+  Task<void> CheckTime(Sample sample, bool after);
   bool OnlyTransfers() const;
 
   Caller& caller_;

@@ -80,7 +80,7 @@ void Admin::TickAsMetaLeader() {
   if (!advancing_keys_ && schema::HasKeyWork(context_.host.Meta()) &&
       !GRAPHDB_MUTANT("rule-X7.leader-builds")) {
     advancing_keys_ = true;
-    Spawn(schema::AdvanceKeySets(context_), [this](bool) { advancing_keys_ = false; });
+    Spawn(schema::AdvanceKeySets(context_), [this] { advancing_keys_ = false; });
   }
   if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
   ending_import_ = true;
@@ -104,10 +104,10 @@ Task<control::NodeAnswer> Admin::Answer(v1::NodeRequest request) {
   v1::NodeResponse response;
   if (request.has_status()) {
     if (request.status().has_upgrade_hold() && context_.host.groups_started()) {
-      Completion<bool> saved;
+      Completion<void> saved;
       context_.host.MergeHold(request.status().upgrade_hold(),
-                              [saved]() mutable { saved.Resolve(true); });
-      (void)co_await saved;
+                              [saved]() mutable { saved.Resolve(); });
+      co_await saved;
     }
     *response.mutable_status() = admin::OwnStatus(context_);
     if (request.status().replicas()) *response.mutable_replicas() = admin::OwnReplicaLogs(context_);

@@ -35,7 +35,7 @@ Task<control::NodeAnswer> CompactOwnLog(const control::Context& context) {
       [compacted](absl::Status status) mutable { compacted.Resolve(std::move(status)); });
   GRAPHDB_CO_RETURN_IF_ERROR(co_await compacted);
   log->set_entries_after(LogEntries(context));
-  (void)co_await context.router.Sleep(kSegmentsGoWithin);
+  co_await context.router.Sleep(kSegmentsGoWithin);
   log->set_bytes_after(context.host.LogBytes());
   co_return response;
 }

@@ -35,7 +35,7 @@ class FileStream {
       chunk_.set_phase(phase);
       chunk_.set_phase_done(done);
       job_->caller.reply(TakeChunk());
-      (void)co_await job_->context.router.Sleep(Duration());
+      co_await job_->context.router.Sleep(Duration());
     }
     co_return co_await job_->WaitForCaller();
   }

@@ -270,7 +270,7 @@ State AwaitEarlierBatches(control::JobRef job, uint64_t token) {
         context.env.clock.Monotonic() >= end) {
       co_return copy;
     }
-    (void)co_await context.router.Sleep(kEarlierBatchPoll);
+    co_await context.router.Sleep(kEarlierBatchPoll);
   }
 }
 

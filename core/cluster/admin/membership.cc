@@ -178,7 +178,7 @@ Task<absl::Status> PrepareRemove(const control::Context& context, const v1::Meta
                        " has not confirmed that it no longer votes there; run `node drain ", name,
                        "` to wait for that"));
     }
-    (void)co_await context.router.Sleep(kCensusPause);
+    co_await context.router.Sleep(kCensusPause);
   }
 }
 
@@ -226,7 +226,7 @@ Task<std::set<NodeId>> FindDownNodes(const control::Context& context, const v1::
     const bool late = context.env.clock.Monotonic() - begun >= kDestinationReturnsWithin;
     const bool dispensable = fits(down) && absl::c_none_of(down, is_being_admitted);
     if (probes >= kProbesMin && (late || dispensable)) co_return down;
-    (void)co_await context.router.Sleep(kCensusPause);
+    co_await context.router.Sleep(kCensusPause);
   }
 }
 

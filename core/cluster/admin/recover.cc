@@ -141,7 +141,7 @@ Task<absl::Status> AwaitElection(const control::Context& context, Takeover takeo
     if (answer.ok() && absl::c_any_of(answer->replica_logs().logs(), elected)) {
       co_return absl::OkStatus();
     }
-    (void)co_await context.router.Sleep(kPoll);
+    co_await context.router.Sleep(kPoll);
   }
   co_return absl::UnavailableError(
       absl::StrCat(context.NodeName(takeover.node), " has not taken over ",

@@ -111,7 +111,7 @@ control::JobResult Repair(control::JobRef job) {
         continue;
       }
       if (!MayPass(repairs.status()) || ++failures == kAttemptsMax) co_return repairs.status();
-      (void)co_await job->context.router.Sleep(kPause);
+      co_await job->context.router.Sleep(kPause);
     }
   }
   co_return response;

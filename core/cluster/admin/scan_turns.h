@@ -19,8 +19,8 @@ class ScanTurns {
   explicit ScanTurns(size_t per_node) : per_node_(per_node) {}
 
   // In order of arrival. A caller has one turn at a time, and must give it back.
-  Completion<bool> Take(NodeId node) {
-    Completion<bool> turn;
+  Completion<void> Take(NodeId node) {
+    Completion<void> turn;
     nodes_[node].waiting.push_back(turn);
     Admit(node);
     return turn;
@@ -33,7 +33,7 @@ class ScanTurns {
  private:
   struct Queue {
     size_t taken = 0;
-    std::deque<Completion<bool>> waiting;
+    std::deque<Completion<void>> waiting;
     bool admitting = false;
   };
 
@@ -42,10 +42,10 @@ class ScanTurns {
     Queue& queue = nodes_[node];
     if (std::exchange(queue.admitting, true)) return;
     while (queue.taken < per_node_ && !queue.waiting.empty()) {
-      Completion<bool> next = std::move(queue.waiting.front());
+      Completion<void> next = std::move(queue.waiting.front());
       queue.waiting.pop_front();
       ++queue.taken;
-      next.Resolve(true);
+      next.Resolve();
     }
     queue.admitting = false;
   }

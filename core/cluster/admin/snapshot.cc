@@ -129,7 +129,7 @@ control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::
     GRAPHDB_CO_RETURN_IF_ERROR(co_await file.Flush(source.phase(), source.PhaseDone()));
     // As for a slow client.
     if (GRAPHDB_BUGGIFY("cluster.snapshot_dawdles")) {
-      (void)co_await context.router.Sleep(kDawdlesFor);
+      co_await context.router.Sleep(kDawdlesFor);
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await source.Next(add));
   }

@@ -85,7 +85,7 @@ void SendScan(const control::JobRef& job, NodeId node, const v1::ReplicaScanRequ
 
 // The request or its answer may be lost although the node stays alive, so the request is repeated
 // at doubling intervals.
-Task<bool> WatchScan(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan,
+Task<void> WatchScan(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan,
                      Completion<control::NodeAnswer> answered) {
   const control::JobRef& job = run->job;
   const Timestamp ts(scan.timestamp());
@@ -98,9 +98,8 @@ Task<bool> WatchScan(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan,
       break;
     }
     if (check > 1 && std::has_single_bit(check)) SendScan(job, node, scan, answered);
-    (void)co_await job->context.router.Sleep(kSilentFor / 2);
+    co_await job->context.router.Sleep(kSilentFor / 2);
   }
-  co_return true;
 }
 
 // kDeadlineExceeded as soon as the node is silent, kCancelled as soon as the client has gone or the
@@ -109,7 +108,7 @@ Task<control::NodeAnswer> AskForScan(ScanRunRef run, NodeId node, v1::ReplicaSca
   if (!run->failure.ok()) co_return absl::CancelledError("another scan has failed");
   Completion<control::NodeAnswer> answered;
   SendScan(run->job, node, scan, answered);
-  Spawn(WatchScan(run, node, std::move(scan), answered), [](bool) {});
+  Spawn(WatchScan(run, node, std::move(scan), answered));
   co_return co_await answered;
 }
 
@@ -168,7 +167,7 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(ScanRunRef run, v1::ReplicaScanR
     const NodeId node = co_await LeaderOf(context, shard);
     if (node != kNoNode) {
       const Instant queued = context.env.clock.Monotonic();
-      (void)co_await run->turns.Take(node);
+      co_await run->turns.Take(node);
       end = end + (context.env.clock.Monotonic() - queued);
       const control::NodeAnswer answer = co_await AskForScan(run, node, scan);
       run->turns.GiveBack(node);
@@ -178,7 +177,7 @@ Task<absl::StatusOr<v1::ShardStats>> ScanLeader(ScanRunRef run, v1::ReplicaScanR
       if (absl::IsCancelled(error)) break;
       if (absl::IsDeadlineExceeded(error) && ++silences == kLeaderSilencesMax) break;
     }
-    (void)co_await context.router.Sleep(Duration::Milliseconds(100));
+    co_await context.router.Sleep(Duration::Milliseconds(100));
   }
   co_return absl::UnavailableError(absl::StrCat("shard ", shard.value(), ": ", error.message()));
 }
@@ -208,7 +207,7 @@ Task<control::NodeAnswer> AskFollower(ScanRunRef run, NodeId node, v1::ReplicaSc
 }
 
 Task<control::NodeAnswer> ScanFollower(ScanRunRef run, NodeId node, v1::ReplicaScanRequest scan) {
-  (void)co_await run->turns.Take(node);
+  co_await run->turns.Take(node);
   control::NodeAnswer answer = co_await AskFollower(run, node, std::move(scan));
   if (absl::IsDataLoss(answer.status())) run->Fail(answer.status());
   run->turns.GiveBack(node);

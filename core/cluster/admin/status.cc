@@ -50,7 +50,7 @@ void SummarizeFences(v1::ClusterStatus* status) {
 }
 
 // Earlier releases describe their replicas only in answer to a request of its own.
-Task<bool> AskForMissingReplicas(const control::Context& context,
+Task<void> AskForMissingReplicas(const control::Context& context,
                                  std::vector<NodeReport>* reports) {
   v1::NodeRequest request;
   request.set_replica_logs(true);
@@ -61,7 +61,6 @@ Task<bool> AskForMissingReplicas(const control::Context& context,
         co_await context.AskNode(NodeId(i), request, kAskHeardNodeFor);
     if (answer.ok() && answer->has_replica_logs()) report.replicas = answer->replica_logs();
   }
-  co_return true;
 }
 
 void SummarizePlacement(const control::Context& context, const std::vector<NodeReport>& reports,
@@ -172,7 +171,7 @@ Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
     reports[i].status = answer->status();
     if (answer->has_replicas()) reports[i].replicas = answer->replicas();
   }
-  (void)co_await AskForMissingReplicas(context, &reports);
+  co_await AskForMissingReplicas(context, &reports);
   for (uint32_t i = 0; i < reports.size(); ++i)
     reports[i].damage = context.host.DamageOf(NodeId(i));
   co_return reports;

@@ -25,7 +25,7 @@ Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const control::Context&
       co_return control::VersionRefusal(context, "this command needs",
                                         shard::kMembershipClusterVersion);
     }
-    (void)co_await context.router.Sleep(kPause);
+    co_await context.router.Sleep(kPause);
   }
 }
 

@@ -66,9 +66,9 @@ control::JobResult ControlUpgrade(control::JobRef job) {
     }
     if ((hold.revision() % 2 == 1) != request.has_hold()) hold.set_revision(hold.revision() + 1);
     if (request.has_finalize()) hold.set_finalized_version(context.options.newest_version);
-    Completion<bool> saved;
-    context.host.MergeHold(hold, [saved]() mutable { saved.Resolve(true); });
-    (void)co_await saved;
+    Completion<void> saved;
+    context.host.MergeHold(hold, [saved]() mutable { saved.Resolve(); });
+    co_await saved;
     state = co_await AskForVersions(context, &hold);
     // A node that did not answer before may have had a later revision.
     for (const v1::NodeStatus& node : state.nodes()) {

@@ -78,7 +78,7 @@ absl::Status Edit(const v1::UserRequest& request, bool removed_before, v1::Users
 }
 
 // From its answer on, a node admits no client under the older list of users, even after a crash.
-Task<bool> TellNodes(const control::Context& context, uint64_t revision, v1::UserList* list) {
+Task<void> TellNodes(const control::Context& context, uint64_t revision, v1::UserList* list) {
   v1::NodeRequest request;
   request.mutable_status()->set_users_revision(revision);
   const std::vector<NodeId> nodes = AllPeers(context.options);
@@ -95,7 +95,6 @@ Task<bool> TellNodes(const control::Context& context, uint64_t revision, v1::Use
     const control::NodeAnswer answer = co_await answers[node.value()];
     if (!answer.ok()) list->add_nodes_not_reached(context.NodeName(node));
   }
-  co_return true;
 }
 
 }  // namespace
@@ -107,7 +106,7 @@ Task<absl::Status> AwaitOwnUsers(const control::Context& context, uint64_t revis
     if (context.env.clock.Monotonic() >= end) {
       co_return absl::UnavailableError("the node has not stored the change of users yet");
     }
-    (void)co_await context.router.Sleep(kPollUsersEvery);
+    co_await context.router.Sleep(kPollUsersEvery);
   }
   co_return absl::OkStatus();
 }
@@ -133,7 +132,7 @@ control::JobResult Users(control::JobRef job) {
                                 co_await context.router.AskMeta(std::move(put)));
     meta = std::move(*answer.mutable_state());
   }
-  if (!request.has_list()) (void)co_await TellNodes(context, meta.users().revision(), list);
+  if (!request.has_list()) co_await TellNodes(context, meta.users().revision(), list);
   // Any user may change their own password, but only an admin sees the others.
   if (request.has_set_password()) co_return response;
   for (const v1::User& user : meta.users().users()) {

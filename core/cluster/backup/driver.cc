@@ -20,7 +20,7 @@ constexpr int kFailuresBeforeReport = 2;
 
 Task<bool> PauseBeforePut(const control::Context& context, v1::StandingHold hold, int failures) {
   if (failures >= kPutsMax) co_return false;
-  (void)co_await context.router.Sleep(PauseAfter(failures, kLongPauseMax));
+  co_await context.router.Sleep(PauseAfter(failures, kLongPauseMax));
   co_return IsInCharge(context, hold);
 }
 

@@ -32,7 +32,7 @@ void ThinOut(std::vector<shard::TimeMark>* marks) {
 
 Task<bool> PauseOnNode(const control::Context& context, int failures) {
   if (failures >= kReadTriesMax) co_return false;
-  (void)co_await context.router.Sleep(PauseAfter(failures, kReadPauseMax));
+  co_await context.router.Sleep(PauseAfter(failures, kReadPauseMax));
   co_return true;
 }
 

@@ -134,20 +134,19 @@ class TargetCheck {
     co_return co_await verified;
   }
 
-  Task<bool> ReadSamples(bool full) {
+  Task<void> ReadSamples(bool full) {
     const std::vector<Survey::Sample>& samples = survey_.samples(full);
     std::string& after = options_.patrol->after[full ? 1 : 0];
     int64_t& credit_bytes = options_.patrol->credit_bytes[full ? 1 : 0];
     credit_bytes = std::min(credit_bytes + kSampleBytes, kSampleBytes);
     for (const Survey::Sample& sample : samples) {
-      if (credit_bytes <= 0) co_return true;
+      if (credit_bytes <= 0) co_return;
       credit_bytes -= static_cast<int64_t>(std::min<uint64_t>(sample.bytes, env::kObjectBytesMax));
       after = sample.object.piece.ObjectName(sample.object.part);
       const absl::Status status = co_await ReadSample(sample);
       if (IsDamage(status)) survey_.AddFault({sample.object.piece, std::string(status.message())});
     }
     if (samples.size() < kSampleObjectsMax) after.clear();
-    co_return true;
   }
 
   // The part of the period from before the listing that pruning has left alone since.
@@ -172,8 +171,8 @@ class TargetCheck {
     for (Fault& fault : options_.faults) survey_.AddFault(std::move(fault));
     if (options_.patrol != nullptr) {
       options_.patrol->log_pieces = survey_.log_pieces();
-      (void)co_await ReadSamples(true);
-      (void)co_await ReadSamples(false);
+      co_await ReadSamples(true);
+      co_await ReadSamples(false);
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView after, co_await context_.MetaState());
     const v1::FullBackup* const horizon = HorizonOf(after);

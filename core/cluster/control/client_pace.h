@@ -23,15 +23,15 @@ class ClientPace {
   }
 
   // While there are clients, it pauses for as long as the page has taken.
-  Task<bool> AfterPage(Duration took) {
+  Task<void> AfterPage(Duration took) {
     const Instant now = context_.env.clock.Monotonic();
     if (now - sampled_at_ >= kSampleEvery) {
       const absl::StatusOr<Timestamp> sample = co_await context_.router.GetTimestamp();
       if (sample.ok()) Note(*sample, now);
     }
-    if (!busy_) co_return false;
+    if (!busy_) co_return;
     GRAPHDB_COVER("cluster.copy_yields");
-    co_return co_await context_.router.Sleep(std::min(took, kPauseMax));
+    co_await context_.router.Sleep(std::min(took, kPauseMax));
   }
 
  private:

@@ -63,7 +63,7 @@ Task<absl::Status> Job::WaitForCaller() const {
     const std::optional<size_t> unread = caller.backlog();
     if (!unread.has_value()) co_return absl::CancelledError("the client went away");
     if (*unread <= kUnreadBytesMax) co_return absl::OkStatus();
-    (void)co_await context.router.Sleep(kReaderPoll);
+    co_await context.router.Sleep(kReaderPoll);
   }
 }
 

@@ -71,7 +71,7 @@ Task<absl::Status> PollVerifications(const Context& context, PendingVerification
                      " cannot be confirmed: ", answer.status().message(), "; try again"));
   }
   pending->Swap(&rest);
-  if (silent && given_up.ok()) (void)co_await context.router.Sleep(kPauseAfterSilence);
+  if (silent && given_up.ok()) co_await context.router.Sleep(kPauseAfterSilence);
   co_return given_up;
 }
 
@@ -104,7 +104,7 @@ Task<absl::StatusOr<v1::VerifyFiles>> FileVerifier::Poll(v1::VerifyFiles request
     StartIfWanted();
   }
   for (int poll = 0; poll < kVerificationPollsPerAnswer && process + finished_ < ticket; ++poll) {
-    (void)co_await context_.router.Sleep(kVerificationPoll);
+    co_await context_.router.Sleep(kVerificationPoll);
   }
   v1::VerifyFiles progress;
   progress.set_ticket(ticket);

@@ -24,7 +24,7 @@ absl::Status OldVersionError(const Context& context) {
 
 Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, ShardId shard,
                                                        v1::ShardControl control) {
-  if (GRAPHDB_BUGGIFY("cluster.late_control")) (void)co_await context.router.Sleep(kLateBy);
+  if (GRAPHDB_BUGGIFY("cluster.late_control")) co_await context.router.Sleep(kLateBy);
   const Instant begun = context.env.clock.Monotonic();
   v1::ShardRequest request;
   *request.mutable_control() = std::move(control);
@@ -42,7 +42,7 @@ Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, S
           response.ok() ? absl::string_view("it is not ready") : response.status().message();
       co_return absl::UnavailableError(absl::StrCat("shard ", shard.value(), ": ", why));
     }
-    (void)co_await context.router.Sleep(kPause);
+    co_await context.router.Sleep(kPause);
   }
 }
 
@@ -90,7 +90,7 @@ Task<absl::StatusOr<ControlReplies>> ControlUntil(
       co_return absl::UnavailableError("running transactions did not end in time");
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());
-    (void)co_await context.router.Sleep(pause);
+    co_await context.router.Sleep(pause);
   }
 }
 

@@ -78,7 +78,7 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
     const Instant begun = context_.env.clock.Monotonic();
     GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
     GRAPHDB_CO_RETURN_IF_ERROR(co_await VisitPage(std::move(visit)));
-    if (pace_.has_value()) (void)co_await pace_->AfterPage(context_.env.clock.Monotonic() - begun);
+    if (pace_.has_value()) co_await pace_->AfterPage(context_.env.clock.Monotonic() - begun);
     co_return absl::OkStatus();
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool passed, co_await check_.Conclude());
@@ -106,7 +106,7 @@ Task<absl::Status> SnapshotSource::ReadPage() {
   const Instant give_up = asked + std::min(asked - begun_, kShardAwaitedMax);
   absl::Status sent = co_await context_.router.SendInto(shard, request, response);
   while (!sent.ok() && context_.env.clock.Monotonic() < give_up) {
-    (void)co_await context_.router.Sleep(Router::kPauseMax);
+    co_await context_.router.Sleep(Router::kPauseMax);
     sent = co_await context_.router.SendInto(shard, request, response);
   }
   if (!sent.ok()) co_return sent;

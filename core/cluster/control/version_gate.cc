@@ -31,7 +31,7 @@ Task<absl::StatusOr<v1::MetaStateView>> AwaitClusterVersion(const Context& conte
     if (meta.cluster_version() >= needed) co_return meta;
     if (context.host.holds_version() || context.env.clock.Monotonic() >= end)
       co_return VersionRefusal(context, subject, needed);
-    (void)co_await context.router.Sleep(kAwaitVersionEvery);
+    co_await context.router.Sleep(kAwaitVersionEvery);
   }
 }
 
@@ -47,7 +47,7 @@ Task<absl::StatusOr<v1::MetaStateView>> AwaitRisingVersion(const Context& contex
     if (meta.cluster_version() >= wanted || context.host.holds_version() || now >= end) {
       co_return meta;
     }
-    (void)co_await context.router.Sleep(kAwaitVersionEvery);
+    co_await context.router.Sleep(kAwaitVersionEvery);
   }
 }
 

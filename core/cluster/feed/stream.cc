@@ -56,7 +56,7 @@ class Stream {
       GRAPHDB_CO_RETURN_IF_ERROR(CheckMayGoOn());
       pause = batches_sent_ > sent_before ? kPauseMin : std::min(pause * 2, kPauseMax);
       if (status.ok() && batches_sent_ == sent_before) job_->caller.reply(CursorResponse());
-      if (!status.ok() || caught_up_) (void)co_await context_.router.Sleep(pause);
+      if (!status.ok() || caught_up_) co_await context_.router.Sleep(pause);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job_->WaitForCaller());
     }
     co_return CursorResponse();
@@ -243,7 +243,7 @@ class Stream {
       *part.mutable_admin()->mutable_changes() = std::move(batch);
       job_->caller.reply(std::move(part));
       ++batches_sent_;
-      (void)co_await context_.router.Sleep(Duration());
+      co_await context_.router.Sleep(Duration());
       GRAPHDB_CO_RETURN_IF_ERROR(co_await job_->WaitForCaller());
     }
     cursor_ = through;

@@ -13,8 +13,8 @@
 namespace graphdb::cluster::live {
 
 // Adds those of the nodes that answer. Asks nobody unless this node serves Bolt itself.
-inline Task<bool> AddBoltAddresses(const control::Context& context, v1::SideState* state) {
-  if (context.options.bolt_address.empty()) co_return false;
+inline Task<void> AddBoltAddresses(const control::Context& context, v1::SideState* state) {
+  if (context.options.bolt_address.empty()) co_return;
   v1::NodeRequest request;
   request.mutable_status();
   std::vector<Completion<control::NodeAnswer>> answers =
@@ -25,7 +25,6 @@ inline Task<bool> AddBoltAddresses(const control::Context& context, v1::SideStat
       state->add_bolt_addresses(answer->status().bolt_address());
     }
   }
-  co_return true;
 }
 
 }  // namespace graphdb::cluster::live

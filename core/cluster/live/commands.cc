@@ -89,7 +89,7 @@ Task<bool> Command::Await(std::function<bool()> done, Duration limit) {
   const Instant end = context.env.clock.Monotonic() + limit;
   while (!done()) {
     if (!driver_.Leads() || context.env.clock.Monotonic() >= end) co_return false;
-    (void)co_await context.router.Sleep(kPoll);
+    co_await context.router.Sleep(kPoll);
   }
   co_return true;
 }

@@ -23,7 +23,7 @@ constexpr Duration kRetryPause = Duration::Milliseconds(100);
 void DigestScan::Start() {
   if (running_ || complete_) return;
   running_ = true;
-  Spawn(Run(), [self = shared_from_this()](bool) { self->running_ = false; });
+  Spawn(Run(), [self = shared_from_this()] { self->running_ = false; });
 }
 
 void DigestScan::Note(const v1::ShardDigest& digest) {
@@ -37,7 +37,7 @@ void DigestScan::NotePull(Timestamp timestamp) {
 }
 
 // One shard at a time, because a single node applies the entries of all its shards on one thread.
-Task<bool> DigestScan::Run() {
+Task<void> DigestScan::Run() {
   uint32_t shard = 1;
   while (!stopped_ && !complete_) {
     const uint64_t per_second = std::min(throttle_, uint64_t{1} << 40) * kSpeedup;
@@ -60,9 +60,8 @@ Task<bool> DigestScan::Run() {
     Duration pause = stepped ? TimeFor(keys, per_second) : kRetryPause;
     if (yields)
       pause = std::max(pause, std::min(context_.router.Now() - begun, kPauseBesideClients));
-    (void)co_await context_.router.Sleep(pause);
+    co_await context_.router.Sleep(pause);
   }
-  co_return true;
 }
 
 }  // namespace graphdb::cluster::live

@@ -34,7 +34,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
   uint64_t keys() const { return keys_; }
 
  private:
-  Task<bool> Run();
+  Task<void> Run();
 
   const Context& context_;
   const StreamEnds ends_;

@@ -46,7 +46,7 @@ bool Driver::Leads() const {
 void Driver::EnsureRunning() {
   if (session_.has_value() || !NeedsDriver(store_.Known()) || !Leads()) return;
   session_ = Session();
-  Spawn(Run(), [this](bool) {
+  Spawn(Run(), [this] {
     const std::shared_ptr<Stream> stream = std::move(session_->stream);
     session_.reset();
     if (stream != nullptr) stream->End();
@@ -59,24 +59,23 @@ void Driver::Wake() {
   if (!pause_.has_value()) return;
   context_.env.scheduler.Cancel(pause_timer_);
   context_.env.scheduler.Post(
-      "live.wake",
-      [pause = *std::exchange(pause_, std::nullopt)]() mutable { pause.Resolve(true); });
+      "live.wake", [pause = *std::exchange(pause_, std::nullopt)]() mutable { pause.Resolve(); });
 }
 
-Task<bool> Driver::Pause(Duration duration) {
-  Completion<bool> pause;
+Task<void> Driver::Pause(Duration duration) {
+  Completion<void> pause;
   pause_ = pause;
   pause_timer_ = context_.env.scheduler.After(woken_ ? Duration() : duration, "live.pause", [this] {
-    std::exchange(pause_, std::nullopt)->Resolve(true);
+    std::exchange(pause_, std::nullopt)->Resolve();
   });
-  co_return co_await pause;
+  co_await pause;
 }
 
 AuditEvent Driver::Event(std::string event, std::string detail) const {
   return {context_.env.clock.WallUnixMilliseconds(), "", std::move(event), std::move(detail)};
 }
 
-Task<bool> Driver::Run() {
+Task<void> Driver::Run() {
   Duration retry = kRetryFirst;
   // A new leader may not have applied everything that is committed.
   bool current = false;
@@ -101,7 +100,7 @@ Task<bool> Driver::Run() {
     if (pause.ok()) {
       retry = kRetryFirst;
       session_->error.clear();
-      (void)co_await Pause(*pause);
+      co_await Pause(*pause);
       continue;
     }
     if (session_->error != pause.status().message()) {
@@ -112,10 +111,9 @@ Task<bool> Driver::Run() {
       session_->source_epoch = session_->cluster_epoch = 0;
       current = false;
     }
-    (void)co_await context_.router.Sleep(retry);
+    co_await context_.router.Sleep(retry);
     retry = std::min(retry * 2, kRetryMax);
   }
-  co_return true;
 }
 
 void Driver::UseStreamOf(const v1::LiveState& state) {

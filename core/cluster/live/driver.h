@@ -63,7 +63,7 @@ class Driver {
     std::string error;
   };
 
-  Task<bool> Run();
+  Task<void> Run();
   StepResult Step(v1::LiveState state);
   Task<absl::Status> AssignRoles(v1::LiveState state);
   Task<absl::Status> Assign(v1::LiveState state, Side side);
@@ -76,7 +76,7 @@ class Driver {
   Task<absl::Status> Checkpoint(bool now);
   Task<absl::Status> AdvanceSchedule(v1::LiveState state);
   Task<absl::Status> Stop(v1::LiveState state, std::string why);
-  Task<bool> Pause(Duration duration);
+  Task<void> Pause(Duration duration);
   void UseStreamOf(const v1::LiveState& state);
   AuditEvent Event(std::string event, std::string detail) const;
   Instant Now() const { return context_.env.clock.Monotonic(); }
@@ -86,7 +86,7 @@ class Driver {
   Link link_;
   std::optional<Session> session_;  // while Run runs
   bool woken_ = false;
-  std::optional<Completion<bool>> pause_;
+  std::optional<Completion<void>> pause_;
   env::TimerId pause_timer_ = env::kNoTimer;
 };
 

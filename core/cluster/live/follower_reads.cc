@@ -93,7 +93,7 @@ Task<absl::StatusOr<v1::ImportProgress>> ImportByFollowing(control::JobRef job) 
       co_return absl::UnavailableError(
           "the live migration is still copying this data; see `graphdb-cli migrate status`");
     }
-    (void)co_await context.router.Sleep(kImportPoll);
+    co_await context.router.Sleep(kImportPoll);
   }
 }
 

@@ -63,7 +63,7 @@ SideResult Describe(const Context& context, v1::DescribeSide request) {
       reply.set_covering_hold(info.id());
     }
   }
-  if (request.bolt_addresses()) (void)co_await AddBoltAddresses(context, reply.mutable_state());
+  if (request.bolt_addresses()) co_await AddBoltAddresses(context, reply.mutable_state());
   co_return reply;
 }
 

@@ -58,7 +58,7 @@ void ReplicaKeeper::Tick() {
   });
   for (const ShardId shard : obsolete) Drop(shard);
   if (reports.empty() || std::exchange(reporting_, true)) return;
-  Spawn(Report(std::move(reports)), [this](bool) { reporting_ = false; });
+  Spawn(Report(std::move(reports)), [this] { reporting_ = false; });
 }
 
 bool ReplicaKeeper::IsReportDue(const GroupHost& host) {
@@ -74,14 +74,13 @@ bool ReplicaKeeper::IsReportDue(const GroupHost& host) {
   return now - seen.since >= kReportAfter;
 }
 
-Task<bool> ReplicaKeeper::Report(std::vector<v1::ReplicaReport> reports) {
+Task<void> ReplicaKeeper::Report(std::vector<v1::ReplicaReport> reports) {
   for (v1::ReplicaReport& report : reports) {
     v1::MetaRequest request;
     *request.mutable_report_replicas() = std::move(report);
     const absl::StatusOr<v1::MetaResponse> answer = co_await router_.AskMeta(std::move(request));
-    if (!answer.ok()) co_return false;
+    if (!answer.ok()) co_return;
   }
-  co_return true;
 }
 
 bool ReplicaKeeper::IsObsolete(const GroupHost& host) const {

@@ -38,7 +38,7 @@ class ReplicaKeeper {
   };
 
   bool IsReportDue(const GroupHost& host);
-  Task<bool> Report(std::vector<v1::ReplicaReport> reports);
+  Task<void> Report(std::vector<v1::ReplicaReport> reports);
   bool IsObsolete(const GroupHost& host) const;
   void Drop(ShardId shard);
   void Erase(const v1::DroppedReplica& dropped);

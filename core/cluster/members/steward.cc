@@ -12,18 +12,17 @@ namespace graphdb::cluster {
 
 void Steward::Admit(NodeId node, StoreId store) {
   if (store == StoreId() || !admitting_.insert(node).second) return;
-  Spawn(RecordAndAdmit(node, store), [this, node](bool) { admitting_.erase(node); });
+  Spawn(RecordAndAdmit(node, store), [this, node] { admitting_.erase(node); });
 }
 
-Task<bool> Steward::RecordAndAdmit(NodeId node, StoreId store) {
+Task<void> Steward::RecordAndAdmit(NodeId node, StoreId store) {
   v1::MetaRequest request;
   *request.mutable_put_member()->mutable_member() = MemberOf(options_, node, store);
   const absl::StatusOr<v1::MetaResponse> answer = co_await router_.AskMeta(std::move(request));
-  if (!answer.ok()) co_return false;
+  if (!answer.ok()) co_return;
   const v1::MetaStateView& meta = answer->state();
   const v1::MetaMember* const member = shard::FindMember(meta, node);
-  if (member == nullptr || member->store_id() != store.value() || member->has_key())
-    co_return false;
+  if (member == nullptr || member->store_id() != store.value() || member->has_key()) co_return;
   env_.log.Log(env::LogLevel::kInfo, "admission", absl::StrCat("admitting ", member->name()));
   v1::PeerMessage message;
   v1::Admit* const admit = message.mutable_admit();
@@ -40,7 +39,6 @@ Task<bool> Steward::RecordAndAdmit(NodeId node, StoreId store) {
   record->set_roster_revision(meta.topology().revision());
   record->set_users_revision(meta.users().revision());
   link_.Send(node, std::move(message));
-  co_return true;
 }
 
 void Steward::Dismiss(NodeId node, StoreId store) {

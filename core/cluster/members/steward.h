@@ -44,7 +44,7 @@ class Steward {
  private:
   static constexpr Duration kDismissEvery = Duration::Milliseconds(250);
 
-  Task<bool> RecordAndAdmit(NodeId node, StoreId store);
+  Task<void> RecordAndAdmit(NodeId node, StoreId store);
   void ConfirmKey(NodeId node, StoreId store, uint64_t key_epoch);
   void ChangeZone(NodeId node, StoreId store, const std::string& zone);
   void Repair();

@@ -23,15 +23,14 @@ std::string LoadingRecordKey(ShardId group) {
   return storage::ShardKey(storage::Tag::kShardMeta, group, "loading");
 }
 
-Completion<bool> EntryLoad::Sleep(Duration duration) {
-  Completion<bool> later;
-  env_.scheduler.After(duration, "group.load", [later]() mutable { later.Resolve(true); });
+Completion<void> EntryLoad::Sleep(Duration duration) {
+  Completion<void> later;
+  env_.scheduler.After(duration, "group.load", [later]() mutable { later.Resolve(); });
   return later;
 }
 
-Task<bool> EntryLoad::AwaitEngine() {
-  while (env_.kv.Stalled()) (void)co_await Sleep(kLoadStallPoll);
-  co_return true;
+Task<void> EntryLoad::AwaitEngine() {
+  while (env_.kv.Stalled()) co_await Sleep(kLoadStallPoll);
 }
 
 Task<absl::Status> EntryLoad::Flush() {
@@ -39,7 +38,7 @@ Task<absl::Status> EntryLoad::Flush() {
   env_.kv.RequestFlush(
       [flushed](absl::Status status) mutable { flushed.Resolve(std::move(status)); });
   GRAPHDB_CO_RETURN_IF_ERROR(co_await flushed);
-  (void)co_await AwaitEngine();
+  co_await AwaitEngine();
   co_return absl::OkStatus();
 }
 
@@ -62,13 +61,13 @@ Task<absl::StatusOr<PreparedLoad>> EntryLoad::Prepare(StateMachine& machine,
                    absl::StrCat(GroupText(group_), ": this replica waits for free space in ",
                                 "storage.data_dir: ", load.status().message()));
     }
-    (void)co_await Sleep(kLoadRetryPause);
+    co_await Sleep(kLoadRetryPause);
   }
 }
 
 Task<absl::StatusOr<std::string>> EntryLoad::Run(StateMachine& machine, raft::Entry entry) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(PreparedLoad load, co_await Prepare(machine, entry));
-  (void)co_await AwaitEngine();
+  co_await AwaitEngine();
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::optional<std::string> earlier,
                               env_.kv.Get(LoadingRecordKey(group_)));
   if (earlier.has_value() && !GRAPHDB_MUTANT("rule-L8.keeps-note")) {
@@ -87,7 +86,7 @@ Task<absl::StatusOr<std::string>> EntryLoad::Run(StateMachine& machine, raft::En
                  [ingested](absl::Status status) mutable { ingested.Resolve(std::move(status)); });
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ingested);
   GRAPHDB_COVER("cluster.load_ingested");
-  (void)co_await AwaitEngine();
+  co_await AwaitEngine();
   co_return std::move(load.note);
 }
 

@@ -39,8 +39,8 @@ class EntryLoad {
 
  private:
   Task<absl::StatusOr<PreparedLoad>> Prepare(StateMachine& machine, const raft::Entry& entry);
-  Task<bool> AwaitEngine();
-  Completion<bool> Sleep(Duration duration);
+  Task<void> AwaitEngine();
+  Completion<void> Sleep(Duration duration);
 
   env::Env& env_;
   const ShardId group_;

@@ -36,7 +36,7 @@ struct IndexParts::Job {
   bool ended = false;
   bool dropped = false;
   std::unique_ptr<env::SortedLoad> load;
-  std::vector<Completion<bool>> waiters;
+  std::vector<Completion<void>> waiters;
 };
 
 absl::StatusOr<v1::ShardStateRecord> IndexParts::StateOf(ShardId shard) const {
@@ -154,12 +154,12 @@ void IndexParts::EndSlice(const JobRef& job) {
 
 // In events of their own, because the caller may be in the middle of applying an entry.
 void IndexParts::Wake(Job& job) {
-  for (Completion<bool>& waiter : std::exchange(job.waiters, {})) {
-    env_.scheduler.Post("index.part", [waiter]() mutable { waiter.Resolve(true); });
+  for (Completion<void>& waiter : std::exchange(job.waiters, {})) {
+    env_.scheduler.Post("index.part", [waiter]() mutable { waiter.Resolve(); });
   }
 }
 
-Completion<bool> IndexParts::WhenEnded(ShardId shard, bool urgent) {
+Completion<void> IndexParts::WhenEnded(ShardId shard, bool urgent) {
   const JobRef& job = jobs_.at(shard);
   job->urgent = job->urgent || urgent;
   if (urgent && std::erase(queue_, job) > 0) queue_.push_front(job);
@@ -168,7 +168,7 @@ Completion<bool> IndexParts::WhenEnded(ShardId shard, bool urgent) {
 
 Task<absl::StatusOr<v1::IndexPart>> IndexParts::Await(ShardId shard) {
   GRAPHDB_CO_RETURN_IF_ERROR(Follow(shard));
-  if (Find(shard) != nullptr && !Find(shard)->ended) (void)co_await WhenEnded(shard, false);
+  if (Find(shard) != nullptr && !Find(shard)->ended) co_await WhenEnded(shard, false);
   const Job* const job = Find(shard);
   if (job == nullptr || !job->ended) co_return absl::CancelledError("the part has been closed");
   if (job->complete.ok()) co_return job->part;
@@ -200,7 +200,7 @@ Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId 
     } else if (job->ended) {
       break;
     } else {
-      (void)co_await WhenEnded(shard, /*urgent=*/true);
+      co_await WhenEnded(shard, /*urgent=*/true);
     }
   }
   std::unique_ptr<env::SortedLoad> load = std::move(Find(shard)->load);

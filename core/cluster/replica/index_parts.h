@@ -47,7 +47,7 @@ class IndexParts {
   Job* Find(ShardId shard) const;
   void Begin(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end);
   // Resolves when the job has ended or is dropped. An urgent one goes to the front of the queue.
-  Completion<bool> WhenEnded(ShardId shard, bool urgent);
+  Completion<void> WhenEnded(ShardId shard, bool urgent);
   void StartQueued();
   void RunSlice(const JobRef& job);
   void EndSlice(const JobRef& job);

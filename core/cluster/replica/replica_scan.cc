@@ -26,7 +26,7 @@ namespace {
 // Runs one step of a scan on a worker. Without workers, other events run before it.
 template <typename Step>
 Task<std::invoke_result_t<Step&>> InBackground(env::Env& env, Router& router, Step& step) {
-  if (env.workers == nullptr) (void)co_await router.Sleep(Duration());
+  if (env.workers == nullptr) co_await router.Sleep(Duration());
   auto stepped =
       OnWorker(env.workers, env::Workers::Lane::kBackground, "replica.scan", std::ref(step));
   co_return co_await stepped;
@@ -90,7 +90,7 @@ Task<absl::Status> ReplicaScan::SettleOnLeader(bool copied) {
     if (!intents.ok()) co_return intents.status();
     if (!*intents) co_return absl::OkStatus();
     if (group_.is_leader() && shard::AnyResolving(env_.kv, group_.group(), ts_)) poll = 0;
-    (void)co_await router_.Sleep(kPoll);
+    co_await router_.Sleep(kPoll);
   }
   co_return absl::UnavailableError("undecided transactions do not end");
 }
@@ -98,7 +98,7 @@ Task<absl::Status> ReplicaScan::SettleOnLeader(bool copied) {
 Task<absl::Status> ReplicaScan::WaitApplied(LogIndex index) {
   for (int poll = 0; poll < kPollsBehindMax; ++poll) {
     if (group_.applied().index >= index) co_return absl::OkStatus();
-    (void)co_await router_.Sleep(kPoll);
+    co_await router_.Sleep(kPoll);
   }
   co_return absl::UnavailableError("the replica is behind");
 }

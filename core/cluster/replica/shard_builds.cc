@@ -32,13 +32,13 @@ const v1::ShardIndex* IndexInParts(const shard::ShardStateView& state) {
 void ShardHost::Build() {
   if (building_ || !leader_.leading() || !leader_.state().needs_build_step) return;
   building_ = true;
-  Spawn(RunBuildSteps(), [this](bool) { building_ = false; });
+  Spawn(RunBuildSteps(), [this] { building_ = false; });
 }
 
 // One step is in the log at a time, and a pause of its length follows it, so that clients keep most
 // of the node. Nothing is collected while a part is open, so the collector then gets as much time
 // as the part has taken, if it can use it.
-Task<bool> ShardHost::RunBuildSteps() {
+Task<void> ShardHost::RunBuildSteps() {
   for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
     const Instant asked = env_.clock.Monotonic();
     std::optional<v1::BuildStep> step = co_await NextBuildStep();
@@ -48,14 +48,13 @@ Task<bool> ShardHost::RunBuildSteps() {
     *control.mutable_build_step() = *std::move(step);
     const Instant begun = env_.clock.Monotonic();
     applied = co_await Control(std::move(control));
-    (void)co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
+    co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
     if (!ends_part) continue;
     const Instant turn_end = env_.clock.Monotonic() + (env_.clock.Monotonic() - asked);
     while (leader_.collecting() && env_.clock.Monotonic() < turn_end) {
-      (void)co_await router_.Sleep(kCollectorPoll);
+      co_await router_.Sleep(kCollectorPoll);
     }
   }
-  co_return true;
 }
 
 Task<std::optional<v1::BuildStep>> ShardHost::NextBuildStep() {
@@ -81,7 +80,7 @@ Task<std::optional<v1::BuildStep>> ShardHost::NextBuildStep() {
     env_.log.Log(env::LogLevel::kWarning, "cluster",
                  absl::StrCat(GroupText(group_.group()), ": the build of an index waits for free ",
                               "space in storage.data_dir: ", part.status().message()));
-    (void)co_await router_.Sleep(kBuildRoomPause);
+    co_await router_.Sleep(kBuildRoomPause);
     co_return std::nullopt;
   }
   // After any other error the step is a batch, which makes progress or reports the damage.

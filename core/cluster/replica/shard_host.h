@@ -70,7 +70,7 @@ class ShardHost final : public StateMachine {
  private:
   // Starts to build the shard's indexes and counts, unless that is under way or not needed.
   void Build();
-  Task<bool> RunBuildSteps();
+  Task<void> RunBuildSteps();
   Task<std::optional<v1::BuildStep>> NextBuildStep();  // unset: there is none now
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);

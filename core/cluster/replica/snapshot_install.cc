@@ -92,10 +92,10 @@ Task<absl::Status> SnapshotInstall::Load() {
   const absl::Status flushed = co_await cleared;
   if (!flushed.ok()) co_return flushed;
   while (env_.kv.Stalled()) {
-    Completion<bool> later;
+    Completion<void> later;
     timer_ = env_.scheduler.After(kStallPoll, "snapshot.install",
-                                  [later]() mutable { later.Resolve(true); });
-    (void)co_await later;
+                                  [later]() mutable { later.Resolve(); });
+    co_await later;
   }
   Completion<absl::Status> ingested;
   env_.kv.Ingest(group_, applied_.index, std::move(load_),

@@ -23,7 +23,7 @@ Task<absl::StatusOr<uint32_t>> NewAnalyzerVersion(const control::Context& contex
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
     if (meta.cluster_version() >= shard::kAnalyzersClusterVersion) break;
     if (context.host.holds_version() || context.env.clock.Monotonic() >= end) co_return 1u;
-    (void)co_await context.router.Sleep(kVersionReadEvery);
+    co_await context.router.Sleep(kVersionReadEvery);
   }
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,

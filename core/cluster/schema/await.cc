@@ -98,7 +98,7 @@ Task<absl::Status> AwaitIndexes(const control::Context& context, std::optional<s
                        " ms; SHOW INDEXES shows its progress"));
     }
     if (control != nullptr && !control->stop.ok()) co_return control->stop;
-    (void)co_await context.router.Sleep(std::min(pause, left));
+    co_await context.router.Sleep(std::min(pause, left));
   }
 }
 

@@ -41,7 +41,7 @@ Task<absl::StatusOr<Timestamp>> AwaitEarlierTransactions(const control::Context&
     GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
                                 co_await control::ControlAll(context, nothing));
     if (absl::c_all_of(shards, is_settled)) co_return now;
-    (void)co_await context.router.Sleep(kSettlePoll);
+    co_await context.router.Sleep(kSettlePoll);
   }
   co_return absl::UnavailableError("earlier transactions are still being committed");
 }

@@ -374,7 +374,7 @@ class Commands final : public cypher::SchemaCommands {
       if (txn::IsMoved(next.status())) co_return Unknown(next.status());
       const bool stepped = next.ok() && next->revision() != schema.revision();
       if (next.ok()) schema = *std::move(next);
-      if (!stepped) (void)co_await context_.router.Sleep(pause);
+      if (!stepped) co_await context_.router.Sleep(pause);
     }
   }
 
@@ -398,7 +398,7 @@ class Commands final : public cypher::SchemaCommands {
                                : std::any_of(sets.begin(), sets.end(), is_retired) &&
                                      !GRAPHDB_MUTANT("rule-X7.statement-awaits-removal");
       if (!is_busy) co_return true;
-      (void)co_await context_.router.Sleep(pause);
+      co_await context_.router.Sleep(pause);
     }
     co_return false;
   }

@@ -168,7 +168,7 @@ class Scan {
     const uint64_t before = std::exchange(page_timestamps_, page->timestamps);
     clients_.Note(page->read_at, std::max(before, page->timestamps) + kBackgroundTimestamps, now);
     if (request.gently && page->next.has_value() && mark_.stage() != v1::ScanMark::KEYS) {
-      (void)co_await context_.router.Sleep(std::min(now - begun, kGentlePauseMax));
+      co_await context_.router.Sleep(std::min(now - begun, kGentlePauseMax));
     }
     co_return page;
   }

@@ -70,7 +70,7 @@ Task<absl::Status> EndBuild(const Context& context, v1::KeySet set, Outcome outc
             "remove the duplicates, then drop the constraint and create it again"));
   }
   if (outcome != Outcome::kVoid && GRAPHDB_BUGGIFY("schema.keys_complete_late")) {
-    (void)co_await context.router.Sleep(Duration::Milliseconds(300));
+    co_await context.router.Sleep(Duration::Milliseconds(300));
   }
   const Edit end = [&](v1::Schema* next) {
     return EndKeyBuild(set.generation(), outcome, timestamp, next);
@@ -115,7 +115,7 @@ Task<absl::Status> Build(const Context& context, v1::KeySet set) {
     if (made.ok()) step = *std::move(made);
     if (failures == 0 && (!step.next.has_value() || step.outcome != Outcome::kDone)) break;
     const Duration pause = failures > 0 ? kPoll : context.router.Now() - before;
-    (void)co_await context.router.Sleep(pause);
+    co_await context.router.Sleep(pause);
     const v1::Schema& known = context.host.Meta().schema();
     if (FindLive(known, set.generation()) == nullptr) co_return absl::CancelledError("");
   }
@@ -213,13 +213,13 @@ bool HasKeyWork(const v1::MetaStateView& meta) {
          (absl::c_any_of(schema.key_sets(), is_due) || absl::c_any_of(schema.indexes(), lacks));
 }
 
-Task<bool> AdvanceKeySets(const Context& context) {
+Task<void> AdvanceKeySets(const Context& context) {
   for (;;) {  // each round changes the schema
     const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState();
-    if (meta.ok() && !HasKeyWork(*meta)) co_return true;
+    if (meta.ok() && !HasKeyWork(*meta)) co_return;
     absl::Status status = meta.status();
     if (status.ok()) status = co_await Step(context, meta->schema());
-    if (absl::IsCancelled(status)) co_return true;
+    if (absl::IsCancelled(status)) co_return;
     if (!status.ok()) co_return co_await context.router.Sleep(kIdlePause);
   }
 }

@@ -15,7 +15,7 @@ namespace graphdb::cluster::schema {
 bool HasKeyWork(const v1::MetaStateView& meta);
 // Returns when there is no work left, after a turn of a long build, or after a pause if none of it
 // can be done now.
-Task<bool> AdvanceKeySets(const control::Context& context);
+Task<void> AdvanceKeySets(const control::Context& context);
 
 // Adds a set for each enforced constraint that lacks one. `next` already has its new revision.
 // Returns whether it has added any.

@@ -163,7 +163,7 @@ txn::AsyncOr<KeyOutcome> CommitBatch(txn::TransactionManager& manager, const v1:
   }
   for (int attempt = 0; absl::IsAborted(outcome.status()) && attempt < kBatchAttemptsMax;
        ++attempt) {
-    (void)co_await manager.client().Sleep(Duration::Milliseconds(attempt * attempt));
+    co_await manager.client().Sleep(Duration::Milliseconds(attempt * attempt));
     outcome = co_await RepeatBatch(manager, set, nodes);
   }
   co_return outcome;
@@ -185,7 +185,7 @@ txn::AsyncOr<KeyOutcome> CommitBatches(const PageRequest& request, const v1::Key
       ended.Resolve(std::move(outcome));
       // A scan of one page is too short to disturb clients.
       if (request.cursor.has_value())
-        (void)co_await router.Sleep(std::min(router.Now() - begun, kGentlePauseMax));
+        co_await router.Sleep(std::min(router.Now() - begun, kGentlePauseMax));
       continue;
     }
     Spawn(std::move(commit), [ended](absl::StatusOr<KeyOutcome> outcome) mutable {

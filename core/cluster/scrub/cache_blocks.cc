@@ -29,10 +29,10 @@ Task<uint64_t> VerifyCacheBlocks(env::Env* env, uint64_t bytes_per_second) {
     Completion<bool> verified =
         env::OnWorker(env->workers, env::Workers::Lane::kBackground, "scrub.cache", verify);
     (void)co_await verified;
-    Completion<bool> paused;
+    Completion<void> paused;
     env->scheduler.After(throttle.AfterStep(bytes, bytes_per_second, env->clock.Monotonic()),
-                         "scrub.cache", [paused]() mutable { paused.Resolve(true); });
-    (void)co_await paused;
+                         "scrub.cache", [paused]() mutable { paused.Resolve(); });
+    co_await paused;
   }
   co_return end;
 }

@@ -30,15 +30,15 @@ class Comparison {
   Task<std::optional<v1::ReplicaCheck>> Run() {
     v1::NodeRequest request = NewRequest();
     request.mutable_scrub()->set_capture(plan_.index.value());
-    (void)co_await AskParties(request);
+    co_await AskParties(request);
     if (Count(Digest::BUSY) > 0) co_return std::nullopt;
     request.mutable_scrub()->set_poll(true);
     // Ends because each digest is finite, and a party that is silent or behind fails.
     for (Duration pause = kFirstPollPause;
          Count(Digest::WORKING) > 0 && Count(Digest::WORKING) + Count(Digest::DONE) > 1;
          pause = std::min(pause * 2, kPollPauseMax)) {
-      (void)co_await context_.router.Sleep(pause);
-      (void)co_await AskParties(request);
+      co_await context_.router.Sleep(pause);
+      co_await AskParties(request);
     }
     v1::ReplicaCheck check = Conclude();
     // Those who are to blame hear it first, so that no report says "finished" before they know.
@@ -78,7 +78,7 @@ class Comparison {
   }
 
   // Parties that have finished are asked too, so that they still accept the verdict.
-  Task<bool> AskParties(v1::NodeRequest request) {
+  Task<void> AskParties(v1::NodeRequest request) {
     std::vector<std::pair<Party*, Completion<control::NodeAnswer>>> asked;
     for (Party& party : parties_) {
       if (party.digest.state() == Digest::FAILED) continue;
@@ -87,7 +87,6 @@ class Comparison {
                 control::NodeAnswer given) mutable { answer.Resolve(std::move(given)); });
     }
     for (auto& [party, pending] : asked) Take(co_await pending, party);
-    co_return true;
   }
 
   void Take(const control::NodeAnswer& answer, Party* party) const {

@@ -57,7 +57,7 @@ Task<absl::Status> BatchRunner::RunOne(cypher::InnerTransaction batch, uint64_t 
     if (!IsOutage(status) || GRAPHDB_MUTANT("rule-J3.batch-waits")) break;
     GRAPHDB_COVER("statement.batch_waits");
     statement_.NoteObstacle(status);
-    (void)co_await statement_.Pause(kOutagePause);
+    co_await statement_.Pause(kOutagePause);
   }
   if (status.ok() && !GRAPHDB_MUTANT("rule-J2.counts-commits")) {
     statement_.NoteBatchCommitted(running.batch.rows);
@@ -75,7 +75,7 @@ Task<absl::Status> BatchRunner::RunAndSettle(Running* running, txn::RunRequest h
     running->unsettled = true;
     ++how.attempt;
     statement_.NoteObstacle(status);
-    (void)co_await statement_.Pause(kOutagePause);
+    co_await statement_.Pause(kOutagePause);
     status = (co_await manager_.Run(how, attempt)).status();
   }
   co_return status;

@@ -15,20 +15,20 @@ namespace graphdb::cluster::statement {
 
 class Baton {
  public:
-  Task<bool> Take() {
-    if (!std::exchange(taken_, true)) co_return true;
-    Completion<bool> passed;
+  Task<void> Take() {
+    if (!std::exchange(taken_, true)) co_return;
+    Completion<void> passed;
     waiting_.push_back(passed);
-    co_return co_await passed;
+    co_await passed;
   }
 
   // The next holder runs inside this call, until it waits.
   void Pass() {
     taken_ = !waiting_.empty();
     if (!taken_) return;
-    Completion<bool> next = std::move(waiting_.front());
+    Completion<void> next = std::move(waiting_.front());
     waiting_.pop_front();
-    next.Resolve(true);
+    next.Resolve();
   }
 
   // The memory of all the transactions together. Only the holder uses it.
@@ -36,7 +36,7 @@ class Baton {
 
  private:
   bool taken_ = false;
-  std::deque<Completion<bool>> waiting_;
+  std::deque<Completion<void>> waiting_;
   uint64_t transaction_bytes_ = 0;
 };
 

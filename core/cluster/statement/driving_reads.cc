@@ -51,10 +51,10 @@ void DrivingReads::Adjust() {
   if (moving_ || wanted == held_) return;
   if (wanted == Timestamp()) return Release();
   moving_ = true;
-  Spawn(MoveHold(wanted), [this](bool) { moving_ = false; });
+  Spawn(MoveHold(wanted), [this] { moving_ = false; });
 }
 
-Task<bool> DrivingReads::MoveHold(Timestamp to) {
+Task<void> DrivingReads::MoveHold(Timestamp to) {
   const std::shared_ptr<control::Hold> next = control::Hold::ForReader(*cluster_);
   next->LimitLease(kBatchesHoldLease);
   const absl::Status taken = co_await next->Take(to);
@@ -66,7 +66,6 @@ Task<bool> DrivingReads::MoveHold(Timestamp to) {
   Release();
   hold_ = next;
   held_ = to;
-  co_return true;
 }
 
 void DrivingReads::Release() {

@@ -45,7 +45,7 @@ class DrivingReads {
   // 0 if no snapshot needs a hold.
   Timestamp Wanted() const;
   void Adjust();
-  Task<bool> MoveHold(Timestamp to);
+  Task<void> MoveHold(Timestamp to);
   void Release();
 
   PatientClient client_;

@@ -25,7 +25,7 @@ class SilentShards final : public txn::ShardClient {
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t) override {
     co_return absl::UnavailableError("no leader");
   }
-  Task<bool> Sleep(Duration) override { co_return true; }
+  Task<void> Sleep(Duration) override { co_return; }
   Instant Now() const override { return Instant(); }
   const shard::ShardMap& map() const override { return map_; }
 

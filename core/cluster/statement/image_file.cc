@@ -206,15 +206,15 @@ void ImageFile::EndOperation() {
   busy_ = discarded_;
   if (!discarded_) return;
   content_.reset();
-  Spawn(Remove(), [this](bool) { busy_ = discarded_ = false; });
+  Spawn(Remove(), [this] { busy_ = discarded_ = false; });
 }
 
-Task<bool> ImageFile::Remove() {
+Task<void> ImageFile::Remove() {
   const auto step = [files = context_.env.cache_files]() -> absl::StatusOr<bool> {
     files->RemoveSaved();
     return true;
   };
-  co_return (co_await RepeatOnWorker(context_.env.workers, "image.remove", step)).ok();
+  (void)co_await RepeatOnWorker(context_.env.workers, "image.remove", step);
 }
 
 }  // namespace graphdb::cluster::statement

@@ -42,7 +42,7 @@ class ImageFile {
   Task<absl::Status> Write(DatedImage newest, std::string origin);
   Task<absl::Status> AppendChanges(Content content, Timestamp ts);
   void EndOperation();
-  Task<bool> Remove();
+  Task<void> Remove();
 
   const control::Context& context_;
   txn::TransactionManager& transactions_;

@@ -13,14 +13,14 @@ namespace {
 using SnapshotBegun = Completion<absl::StatusOr<txn::GraphTransaction*>>;
 
 txn::AsyncOr<std::string> LendSnapshot(txn::GraphTransaction& transaction, SnapshotBegun begun,
-                                       Completion<bool> closed) {
+                                       Completion<void> closed) {
   begun.Resolve(&transaction);
-  (void)co_await closed;
+  co_await closed;
   co_return std::string();
 }
 
 txn::AsyncOr<txn::GraphTransaction*> BeginSnapshot(txn::TransactionManager& manager,
-                                                   Completion<bool> closed) {
+                                                   Completion<void> closed) {
   txn::RunRequest how;
   how.read_only = how.once = true;
   SnapshotBegun begun;
@@ -40,7 +40,7 @@ txn::AsyncOr<txn::GraphTransaction*> LaterSnapshots::Open(txn::TransactionManage
   co_await statement.ToLoop();
   for (;;) {  // ends when the statement is stopped
     GRAPHDB_CO_RETURN_IF_ERROR(statement.stopped());
-    const Completion<bool> closed;
+    const Completion<void> closed;
     const absl::StatusOr<txn::GraphTransaction*> begun = co_await BeginSnapshot(manager, closed);
     if (begun.ok()) {
       manager.client().BeginReads((*begun)->start_ts(), &statement.stopped());
@@ -50,7 +50,7 @@ txn::AsyncOr<txn::GraphTransaction*> LaterSnapshots::Open(txn::TransactionManage
     }
     if (!absl::IsUnavailable(begun.status())) co_return begun.status();
     statement.NoteObstacle(begun.status());
-    (void)co_await statement.Pause(kOutagePause);
+    co_await statement.Pause(kOutagePause);
   }
 }
 
@@ -58,7 +58,7 @@ void LaterSnapshots::Close(txn::TransactionManager& manager, const Statement& st
   for (Opened& one : std::exchange(opened_, {})) {
     manager.client().EndReads(one.adapted->start_ts(), &statement.stopped());
     one.adapted.reset();
-    one.closed.Resolve(true);
+    one.closed.Resolve();
   }
 }
 

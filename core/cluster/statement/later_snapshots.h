@@ -27,7 +27,7 @@ class LaterSnapshots {
  private:
   struct Opened {
     std::unique_ptr<txn::GraphTransaction> adapted;
-    Completion<bool> closed;
+    Completion<void> closed;
   };
 
   std::vector<Opened> opened_;

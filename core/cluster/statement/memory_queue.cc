@@ -19,7 +19,7 @@ Task<bool> MemoryQueue::AwaitRoom(Statement& statement) {
   statement.SetPhase(Statement::Phase::kWaitingForMemory);
   Advance();
   const bool has_room = co_await reserved;
-  (void)co_await statement.Pause(Duration());  // Advance may still be on the stack
+  co_await statement.Pause(Duration());  // Advance may still be on the stack
   statement.SetPhase(Statement::Phase::kRunning);
   co_return has_room;
 }

@@ -46,7 +46,7 @@ struct OpenTransactions::Open {
   Statement* running_step = nullptr;
   std::optional<absl::Status> end;
   bool rolled_back_by_client = false;
-  Completion<bool> may_end;  // `end` is set and no step runs
+  Completion<void> may_end;  // `end` is set and no step runs
   Completion<v1::ClientResponse> outcome;
 };
 
@@ -92,11 +92,11 @@ Task<absl::Status> OpenTransactions::AwaitEnd(OpenRef open) {
   v1::ClientResponse begun;
   begun.set_transaction_id(open->id);
   open->holder.Send(std::move(begun));
-  Completion<bool> may_end = open->may_end;
-  (void)co_await may_end;
+  Completion<void> may_end = open->may_end;
+  co_await may_end;
   open->holder.OnStop(nullptr);
   // The caller of End is still on the stack, and may use the holder.
-  if (!open->end->ok()) (void)co_await open->holder.Pause(Duration());
+  if (!open->end->ok()) co_await open->holder.Pause(Duration());
   co_return *open->end;
 }
 
@@ -104,7 +104,7 @@ void OpenTransactions::End(const OpenRef& open, absl::Status how) {
   if (open->end.has_value()) return;
   open->end = std::move(how);
   open_.erase(open->id);
-  if (open->running_step == nullptr) return open->may_end.Resolve(true);
+  if (open->running_step == nullptr) return open->may_end.Resolve();
   open->running_step->StopWithTransaction();
 }
 
@@ -152,7 +152,7 @@ Task<v1::ClientResponse> OpenTransactions::RunStep(Statement& statement, v1::Tra
   if (response.error().code() == 0 && !held.ok()) response = ResponseOf(held);
   const bool failed = response.error().code() != 0 || !statement.stopped().ok();
   if (open->end.has_value()) {
-    open->may_end.Resolve(true);
+    open->may_end.Resolve();
   } else if (failed && !GRAPHDB_MUTANT("rule-T9.failure-ends")) {
     End(open, absl::AbortedError("the transaction was rolled back, because a statement failed"));
   }

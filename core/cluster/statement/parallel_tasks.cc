@@ -18,7 +18,7 @@ struct TaskQueue {
   absl::Status status;
 };
 
-Task<bool> Serve(TaskQueue& queue) {
+Task<void> Serve(TaskQueue& queue) {
   while (queue.status.ok() && !queue.waiting.empty()) {
     cypher::ParallelTask* const task = queue.waiting.front();
     queue.waiting.pop_front();
@@ -35,7 +35,6 @@ Task<bool> Serve(TaskQueue& queue) {
     queue.status.Update(task->AfterStep());
     queue.status.Update(queue.statement.stopped());
   }
-  co_return true;
 }
 
 }  // namespace
@@ -43,11 +42,11 @@ Task<bool> Serve(TaskQueue& queue) {
 Task<absl::Status> RunTasks(Statement& statement, std::vector<cypher::ParallelTask*> tasks) {
   TaskQueue queue{statement, {tasks.begin(), tasks.end()}, statement.stopped()};
   const size_t jobs_max = kJobsPerThread * statement.workers()->threads();
-  std::vector<Completion<bool>> ends(std::min(tasks.size(), jobs_max));
-  for (const Completion<bool>& end : ends) {
-    Spawn(Serve(queue), [ended = end](bool) mutable { ended.Resolve(true); });
+  std::vector<Completion<void>> ends(std::min(tasks.size(), jobs_max));
+  for (const Completion<void>& end : ends) {
+    Spawn(Serve(queue), [ended = end]() mutable { ended.Resolve(); });
   }
-  for (Completion<bool>& end : ends) co_await end;
+  for (Completion<void>& end : ends) co_await end;
   co_return queue.status;
 }
 

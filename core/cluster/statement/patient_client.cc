@@ -15,7 +15,7 @@ Task<absl::StatusOr<v1::ShardResponse>> PatientClient::Send(ShardId shard,
       co_return response;
     }
     GRAPHDB_COVER("statement.driving_read_waits");
-    (void)co_await inner_.Sleep(kOutagePause);
+    co_await inner_.Sleep(kOutagePause);
   }
 }
 

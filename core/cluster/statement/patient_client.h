@@ -41,7 +41,7 @@ class PatientClient final : public txn::ShardClient {
                                          std::vector<graph::Node> nodes) override {
     return inner_.RunProgram(program, std::move(nodes));
   }
-  Task<bool> Sleep(Duration duration) override { return inner_.Sleep(duration); }
+  Task<void> Sleep(Duration duration) override { return inner_.Sleep(duration); }
   Instant Now() const override { return inner_.Now(); }
   const shard::ShardMap& map() const override { return inner_.map(); }
 

@@ -188,7 +188,7 @@ Task<absl::Status> QueryRun::Yield() {
     co_return absl::OkStatus();
   }
   co_await statement_.ToLoop();
-  if (!statement_.has_workers()) (void)co_await statement_.Pause(Duration());
+  if (!statement_.has_workers()) co_await statement_.Pause(Duration());
   absl::Status status = statement_.stopped();
   if (MustSend()) {
     GRAPHDB_COVER("statement.streams");
@@ -201,7 +201,7 @@ Task<absl::Status> QueryRun::Yield() {
 
 Task<absl::Status> QueryRun::Sleep(Duration duration) {
   co_await statement_.ToLoop();
-  (void)co_await statement_.Pause(duration);
+  co_await statement_.Pause(duration);
   (void)statement_.Unread();  // notices a client that has gone
   co_return co_await Yield();
 }

@@ -38,7 +38,7 @@ class NoShards final : public txn::ShardClient {
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override {
     co_return txn::IdBlock{(last_ += count) - count + 1, count};
   }
-  Task<bool> Sleep(Duration) override { co_return true; }
+  Task<void> Sleep(Duration) override { co_return; }
   Instant Now() const override { return Instant(); }
   const shard::ShardMap& map() const override { return map_; }
 

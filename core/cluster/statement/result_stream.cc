@@ -88,7 +88,7 @@ Task<absl::Status> ResultStream::WaitForClient(size_t memory) {
     if (statement_.discards_rows()) break;
     GRAPHDB_COVER("statement.waits_for_client");
     statement_.SetPhase(Statement::Phase::kWaitingForClient);
-    (void)co_await statement_.Pause(poll);
+    co_await statement_.Pause(poll);
   }
   statement_.SetPhase(Statement::Phase::kRunning);
   (void)Account();  // only a stored answer can be above its reservation
@@ -99,7 +99,7 @@ Task<absl::Status> ResultStream::Flush() {
   size_t in_this_event = 0;
   while (pieces_.size() > 1) {
     if (in_this_event > tuning_.result_backlog_bytes) {
-      (void)co_await statement_.Pause(Duration());
+      co_await statement_.Pause(Duration());
       in_this_event = 0;
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await WaitForClient(tuning_.result_backlog_bytes));

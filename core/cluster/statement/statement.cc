@@ -126,10 +126,10 @@ absl::Status Statement::CheckSpill(uint64_t bytes) {
       " MiB of temporary files; narrow the statement, or free some disk space"));
 }
 
-Task<bool> Statement::Pause(Duration duration) {
-  Completion<bool> resumed;
-  env_.scheduler.After(duration, "statement.pause", [resumed]() mutable { resumed.Resolve(true); });
-  co_return co_await resumed;
+Task<void> Statement::Pause(Duration duration) {
+  Completion<void> resumed;
+  env_.scheduler.After(duration, "statement.pause", [resumed]() mutable { resumed.Resolve(); });
+  co_await resumed;
 }
 
 void Statement::Send(v1::ClientResponse piece) {

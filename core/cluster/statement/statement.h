@@ -107,7 +107,7 @@ class Statement {
   bool has_spilled() const { return has_spilled_; }
 
   // Lets other events of the loop run.
-  Task<bool> Pause(Duration duration);
+  Task<void> Pause(Duration duration);
   void Send(v1::ClientResponse piece);
   // Sends the last response, unless a stop has done so.
   void Answer(v1::ClientResponse response);

@@ -81,10 +81,10 @@ class LingeringCopy {
 
 }  // namespace
 
-Task<bool> Router::Sleep(Duration duration) {
-  Completion<bool> woken;
-  env_.scheduler.After(duration, "router.sleep", [woken]() mutable { woken.Resolve(true); });
-  co_return co_await woken;
+Task<void> Router::Sleep(Duration duration) {
+  Completion<void> woken;
+  env_.scheduler.After(duration, "router.sleep", [woken]() mutable { woken.Resolve(); });
+  co_await woken;
 }
 
 Completion<CallResult> Router::CallNode(NodeId node, ShardId group, std::string body,
@@ -289,7 +289,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     if (silent && (alone || ((waits || works.resolved()) && IsAlive(leader)))) {
       deadline = std::max(deadline, Now() + (kSendFor - kCallFor));
     }
-    (void)co_await Sleep(pause);
+    co_await Sleep(pause);
     pause = std::min(pause * 2, kPauseMax);
   }
   co_return last;
@@ -379,13 +379,13 @@ Task<absl::StatusOr<Timestamp>> Router::GetTimestamps(uint32_t count, bool for_n
   waiting_.push_back(std::move(waiter));
   if (!fetching_) {
     fetching_ = true;
-    Spawn(FetchTimestamps(), [](bool) {});
+    Spawn(FetchTimestamps());
   }
   co_return co_await completion;
 }
 
 // Serves everybody who waits at the moment with one request, until nobody does.
-Task<bool> Router::FetchTimestamps() {
+Task<void> Router::FetchTimestamps() {
   while (!waiting_.empty()) {
     std::vector<Waiter> batch;
     batch.swap(waiting_);
@@ -417,7 +417,6 @@ Task<bool> Router::FetchTimestamps() {
     }
   }
   fetching_ = false;
-  co_return true;
 }
 
 uint32_t Router::ClusterVersion() const {

@@ -90,7 +90,7 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
   absl::StatusOr<std::string> RunProgram(absl::string_view program,
                                          std::vector<graph::Node> nodes) override;
-  Task<bool> Sleep(Duration duration) override;
+  Task<void> Sleep(Duration duration) override;
   Instant Now() const override { return env_.clock.Monotonic(); }
   const shard::ShardMap& map() const override { return host_.Map(); }
 
@@ -140,7 +140,7 @@ class Router final : public txn::ShardClient {
   Completion<bool> ProbeLeader(NodeId leader, ShardId group, const v1::ShardRequest& read);
   // Ends a call that may wait very long once its statement has stopped or its leader is silent.
   void WatchRead(Timestamp ts, NodeId leader, Instant begun, Completion<CallResult> call);
-  Task<bool> FetchTimestamps();
+  Task<void> FetchTimestamps();
 
   struct Waiter {
     uint32_t count = 1;

@@ -148,9 +148,8 @@ class RangeTask : public ParallelTask {
     co_return absl::OkStatus();
   }
 
-  Task<bool> Run(std::unique_ptr<Operator> input) {
+  Task<void> Run(std::unique_ptr<Operator> input) {
     status_ = co_await AddAll(std::move(input), *part_);
-    co_return true;
   }
 
   static constexpr size_t kNotificationsMax = 16;
@@ -162,7 +161,7 @@ class RangeTask : public ParallelTask {
   ExecutionContext context_;
   const std::unique_ptr<RowConsumer> part_;
   std::optional<absl::Status> status_;
-  Task<bool> run_;
+  Task<void> run_;
   std::coroutine_handle<> suspended_;
 };
 

@@ -101,11 +101,11 @@ void MemoryGraph::RunPending() {
   }
 }
 
-Task<bool> MemoryTransaction::Turn() {
-  if (!graph_.suspend) co_return true;
-  Completion<bool> turn;
-  graph_.Later([turn]() mutable { turn.Resolve(true); });
-  co_return co_await turn;
+Task<void> MemoryTransaction::Turn() {
+  if (!graph_.suspend) co_return;
+  Completion<void> turn;
+  graph_.Later([turn]() mutable { turn.Resolve(); });
+  co_await turn;
 }
 
 txn::AsyncOr<std::vector<std::optional<graph::Node>>> MemoryTransaction::GetNodes(

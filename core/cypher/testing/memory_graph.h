@@ -112,7 +112,7 @@ class MemoryTransaction : public txn::GraphTransaction {
   CallCounts counts;
 
  private:
-  Task<bool> Turn();  // suspends once where the graph wants that
+  Task<void> Turn();  // suspends once where the graph wants that
   txn::ElementPage SearchRelationships(const txn::ElementSearch& search,
                                        const std::optional<std::string>& cursor) const;
   absl::StatusOr<txn::ElementPage> Search(const txn::ElementSearch& search,

@@ -67,9 +67,8 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
     });
   }
   void Carry(commit_effect::SetTimer&& effect) {
-    Spawn(client_.Sleep(effect.after), [self = shared_from_this(), id = effect.id](bool) {
-      self->Post(commit_event::Timer{id});
-    });
+    Spawn(client_.Sleep(effect.after),
+          [self = shared_from_this(), id = effect.id] { self->Post(commit_event::Timer{id}); });
   }
   void Carry(commit_effect::Finished&& effect) { finished_.Resolve(std::move(effect.decision)); }
 

@@ -8,8 +8,8 @@ namespace {
 
 constexpr Duration kPollPeriod = Duration::Milliseconds(50);
 
-void Wake(Completion<bool> woken) {
-  if (!woken.resolved()) woken.Resolve(true);
+void Wake(Completion<void> woken) {
+  if (!woken.resolved()) woken.Resolve();
 }
 
 }  // namespace
@@ -32,9 +32,9 @@ Task<bool> ConflictQueue::Enter(std::string key, Contention& contention,
       waiters.erase(place);
       co_return false;
     }
-    Completion<bool> woken;
+    Completion<void> woken;
     waiter.woken = woken;
-    Spawn(client_.Sleep(kPollPeriod), [woken](bool) { Wake(woken); });
+    Spawn(client_.Sleep(kPollPeriod), [woken] { Wake(woken); });
     co_await woken;
   }
   queue->second.holder = contention.name;

@@ -33,7 +33,7 @@ class ConflictQueue {
 
  private:
   struct Waiter {
-    Completion<bool> woken;
+    Completion<void> woken;
     bool has_turn = false;
   };
 

@@ -143,7 +143,7 @@ class DistributedTransaction final : public GraphTransaction {
   const std::string& first_written_key() const { return writes_.begin()->first; }
   bool in_pieces() const { return in_pieces_; }
   // Frees the buffers in bounded steps. The transaction cannot be used afterwards.
-  Task<bool> Discard();
+  Task<void> Discard();
   // After Commit.
   const CommitDecision& decision() const { return decision_; }
   // The keys and ranges that it has touched.
@@ -311,7 +311,7 @@ class DistributedTransaction final : public GraphTransaction {
   bool DeletesNodeOf(const std::string& begin, const std::string& end) const;
   // Counts one unit of work; true if the caller should now let other events run.
   bool StepIsOver();
-  Task<bool> Yield() { return manager_.client().Sleep(Duration()); }
+  Task<void> Yield() { return manager_.client().Sleep(Duration()); }
 
   TransactionManager& manager_;
   v1::TxnId identity_;

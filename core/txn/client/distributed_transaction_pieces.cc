@@ -136,7 +136,7 @@ Task<std::vector<CommitPart>> DistributedTransaction::PartsInPieces(size_t* home
   co_return std::move(cutter).Finish(home_slot, home);
 }
 
-Task<bool> DistributedTransaction::Discard() {
+Task<void> DistributedTransaction::Discard() {
   const size_t step = manager_.limits().piece_keys;
   while (items() > step) {
     if (!writes_.empty()) writes_.erase(writes_.begin());
@@ -144,7 +144,6 @@ Task<bool> DistributedTransaction::Discard() {
     if (!read_ranges_.empty()) read_ranges_.erase(read_ranges_.begin());
     if (StepIsOver()) co_await Yield();
   }
-  co_return true;
 }
 
 }  // namespace graphdb::txn

@@ -22,7 +22,7 @@ class IdSource final : public ShardClient {
     co_return absl::UnimplementedError("");
   }
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override { co_return Timestamp(1); }
-  Task<bool> Sleep(Duration) override { co_return true; }
+  Task<void> Sleep(Duration) override { co_return; }
   Instant Now() const override { return now; }
   const shard::ShardMap& map() const override { return shards; }
   uint64_t IdFloor() const override { return floor_; }

@@ -147,19 +147,18 @@ void InteractiveTransaction::ListAsWriter(std::vector<std::string> keys) {
 }
 
 // The rival has answered its client, so it should get its turn first.
-Task<bool> InteractiveTransaction::AwaitRival(ContentionHistory::WriterRef rival,
+Task<void> InteractiveTransaction::AwaitRival(ContentionHistory::WriterRef rival,
                                               const RunControl& control) {
   GRAPHDB_COVER("txn.meets_rival");
   rival->has_rival = true;
   // The rival may be waiting for this transaction.
-  if (rival->waits || reservation_ != nullptr) co_return false;
+  if (rival->waits || reservation_ != nullptr) co_return;
   const Instant until = rival->idle_since.value_or(Now()) + kIdleTurn;
   writer_->waits = true;
   while (!rival->reserved && Now() < until && control.stop.ok()) {
     co_await manager_.client().Sleep(kRivalPollPeriod);
   }
   writer_->waits = false;
-  co_return true;
 }
 
 bool InteractiveTransaction::LacksReservation() const {
@@ -179,7 +178,7 @@ Task<InteractiveTransaction::Turn> InteractiveTransaction::TakeTurn(Footprints f
         client, priority_, writer_->name.empty() ? "an explicit transaction" : writer_->name,
         history_.last_number());
     watched_ = std::make_shared<bool>();
-    Spawn(WatchClient(client, watched_), [](bool) {});
+    Spawn(WatchClient(client, watched_));
   }
   const Instant begun = Now();
   // Half of the time that is left is for the attempt without a turn.
@@ -216,7 +215,7 @@ void InteractiveTransaction::Release() {
 }
 
 // A client that is being sent rows sets the pace, like one that is idle.
-Task<bool> InteractiveTransaction::WatchClient(ShardClient& client, std::weak_ptr<bool> token) {
+Task<void> InteractiveTransaction::WatchClient(ShardClient& client, std::weak_ptr<bool> token) {
   Instant active = client.Now();
   for (co_await client.Sleep(kClientWatchPeriod); !token.expired();
        co_await client.Sleep(kClientWatchPeriod)) {
@@ -226,7 +225,6 @@ Task<bool> InteractiveTransaction::WatchClient(ShardClient& client, std::weak_pt
     Release();
     break;
   }
-  co_return true;
 }
 
 Task<bool> InteractiveTransaction::MoveForward() {
@@ -308,11 +306,11 @@ void InteractiveTransaction::NoteLoss() {
   if (fingerprint_.has_value()) history_.NoteLoser(*fingerprint_, priority_, Now());
 }
 
-Task<bool> InteractiveTransaction::End() {
+Task<void> InteractiveTransaction::End() {
   Release();
   writer_->reserved = true;
   for (const std::string& key : listed_keys_) history_.Remove(key, writer_);
-  co_return co_await txn_->Discard();
+  co_await txn_->Discard();
 }
 
 }  // namespace graphdb::txn

@@ -67,7 +67,7 @@ class InteractiveTransaction {
   // The errors are those of DistributedTransaction::Commit.
   AsyncOr<RunOutcome> Commit();
   // Must be awaited last, with or without a commit.
-  Task<bool> End();
+  Task<void> End();
 
  private:
   using Turn = GrowingReservation::Turn;
@@ -78,7 +78,7 @@ class InteractiveTransaction {
   Task<absl::Status> RunInTurn(InteractiveStep& step);
   // Another transaction of this gateway that has updated one of the keys without a reservation.
   ContentionHistory::WriterRef FindRival(const std::vector<std::string>& keys) const;
-  Task<bool> AwaitRival(ContentionHistory::WriterRef rival, const RunControl& control);
+  Task<void> AwaitRival(ContentionHistory::WriterRef rival, const RunControl& control);
   void ListAsWriter(std::vector<std::string> keys);
   // Whether it has to reserve what its earlier statements have touched, too.
   bool LacksReservation() const;
@@ -86,7 +86,7 @@ class InteractiveTransaction {
   Task<Turn> TakeTurn(Footprints footprints, RunControl& control, bool on_trial = false);
   void Release();
   // Releases the reservation when the client has been idle for too long. Ends with `token`.
-  Task<bool> WatchClient(ShardClient& client, std::weak_ptr<bool> token);
+  Task<void> WatchClient(ShardClient& client, std::weak_ptr<bool> token);
   // Each returns false, and leaves the transaction as it is, if invariant 1 forbids the move.
   Task<bool> MoveForward();
   Task<bool> Replay();

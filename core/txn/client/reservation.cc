@@ -80,7 +80,7 @@ Lease::Lease(ShardClient& client, uint64_t priority)
 }
 
 void Lease::Add(ShardId shard) {
-  if (state_->shards.empty()) Spawn(KeepRenewing(client_, state_), [](bool) {});
+  if (state_->shards.empty()) Spawn(KeepRenewing(client_, state_));
   state_->shards.insert(shard);
 }
 
@@ -98,11 +98,10 @@ void Lease::Tell(ShardClient& client, const State& state, v1::Reserve::Action ac
   }
 }
 
-Task<bool> Lease::KeepRenewing(ShardClient& client, std::shared_ptr<const State> state) {
+Task<void> Lease::KeepRenewing(ShardClient& client, std::shared_ptr<const State> state) {
   for (co_await client.Sleep(kRenewPeriod); !state->ended; co_await client.Sleep(kRenewPeriod)) {
     if (!GRAPHDB_MUTANT("rule-T10.renews")) Tell(client, *state, v1::Reserve::RENEW, 0);
   }
-  co_return true;
 }
 
 Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_up) {

@@ -72,7 +72,7 @@ class Lease {
 
   static void Tell(ShardClient& client, const State& state, v1::Reserve::Action action,
                    uint64_t number);
-  static Task<bool> KeepRenewing(ShardClient& client, std::shared_ptr<const State> state);
+  static Task<void> KeepRenewing(ShardClient& client, std::shared_ptr<const State> state);
 
   ShardClient& client_;
   const std::shared_ptr<State> state_;

@@ -75,7 +75,7 @@ class ShardClient {
                                                  std::vector<graph::Node> nodes) {
     return absl::UnimplementedError("this client cannot run programs");
   }
-  virtual Task<bool> Sleep(Duration duration) = 0;
+  virtual Task<void> Sleep(Duration duration) = 0;
   virtual Instant Now() const = 0;
   // The newest map this node knows of; not empty once the cluster is founded.
   virtual const shard::ShardMap& map() const = 0;

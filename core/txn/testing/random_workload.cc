@@ -92,7 +92,7 @@ std::string RandomWorkload::Run() {
   if (!opened) return "the accounts could not be opened";
   running_ = options_.clients;
   for (uint32_t i = 0; i < options_.clients; ++i) {
-    Spawn(Client(i), [this](bool) { --running_; });
+    Spawn(Client(i), [this] { --running_; });
   }
   const bool ended = cluster_.RunUntil([this] { return running_ == 0; }, Duration::Seconds(600));
   if (!ended) return "the clients have not come to an end: progress is lost";
@@ -103,7 +103,7 @@ std::string RandomWorkload::Run() {
 
 // ---- clients ----
 
-Task<bool> RandomWorkload::Client(uint32_t number) {
+Task<void> RandomWorkload::Client(uint32_t number) {
   Random rng(options_.cluster.seed * 1000 + number);
   for (uint32_t i = 0; i < options_.requests_per_client; ++i) {
     auto owned = std::make_unique<Request>();
@@ -151,7 +151,6 @@ Task<bool> RandomWorkload::Client(uint32_t number) {
     }
     co_await gateways_[0]->Sleep(rng.UniformDuration(Duration::Milliseconds(20)));
   }
-  co_return true;
 }
 
 Task<absl::StatusOr<RunOutcome>> RandomWorkload::RunWithin(ToyGateway* gateway, RunRequest run,

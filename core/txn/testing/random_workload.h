@@ -72,7 +72,7 @@ class RandomWorkload {
     bool read_only = false;
   };
 
-  Task<bool> Client(uint32_t number);
+  Task<void> Client(uint32_t number);
   // kUnknown where the client gives up; the request runs on.
   Task<absl::StatusOr<RunOutcome>> RunWithin(ToyGateway* gateway, RunRequest run,
                                              TransactionManager::Body body, Duration patience);

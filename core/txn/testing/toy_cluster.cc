@@ -54,11 +54,10 @@ Instant ToyGateway::Now() const { return cluster_.Now(); }
 
 uint32_t ToyGateway::ClusterVersion() const { return cluster_.options().version; }
 
-Task<bool> ToyGateway::Sleep(Duration duration) {
-  Completion<bool> done;
-  cluster_.After(duration, [done]() mutable { done.Resolve(true); });
-  bool slept = co_await done;
-  co_return slept;
+Task<void> ToyGateway::Sleep(Duration duration) {
+  Completion<void> done;
+  cluster_.After(duration, [done]() mutable { done.Resolve(); });
+  co_await done;
 }
 
 const shard::ShardMap& ToyGateway::map() const { return cluster_.map(); }

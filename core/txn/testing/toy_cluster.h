@@ -53,7 +53,7 @@ class ToyGateway final : public ShardClient {
   Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
   Task<absl::StatusOr<IdBlock>> AllocateIds(uint32_t count) override;
-  Task<bool> Sleep(Duration duration) override;
+  Task<void> Sleep(Duration duration) override;
   Instant Now() const override;
   uint32_t ClusterVersion() const override;
   const shard::ShardMap& map() const override;

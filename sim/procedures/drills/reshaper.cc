@@ -40,7 +40,7 @@ void Reshaper::Start() {
   running_ = true;
   deployment_.stepper(Side::kCluster).AddOracle([this] { return Look(); });
   world_.SetReshaping(true);
-  Spawn(Run(), [this](bool) {
+  Spawn(Run(), [this] {
     running_ = false;
     world_.SetReshaping(false);
   });
@@ -104,19 +104,18 @@ void Reshaper::InterruptDeletions() {
   world_.VisitReplicas(node, [&replicas](const ReplicaView&) { ++replicas; });
   const uint32_t before = std::exchange(replicas_[{node, world_.incarnation(node)}], replicas);
   if (replicas >= before || rng_.Chance(1, 2)) return;
-  Spawn(CrashSoon(node), [](bool) {});
+  Spawn(CrashSoon(node));
 }
 
-Task<bool> Reshaper::CrashSoon(NodeId node) {
+Task<void> Reshaper::CrashSoon(NodeId node) {
   FaultAction action;
   action.target.node = node;
   action.power = rng_.Chance(1, 2);
   for (const FaultKind kind : {FaultKind::kCrash, FaultKind::kRestart}) {
-    (void)co_await Sleep(rng_.UniformDuration(kDeletionTime));
+    co_await Sleep(rng_.UniformDuration(kDeletionTime));
     action.kind = kind;
     if (world_.faults_on()) world_.Apply(action);
   }
-  co_return true;
 }
 
 // Rule P1.
@@ -198,17 +197,17 @@ void Reshaper::Fail(NodeId node, ShardId group, const std::string& what) {
 
 // --- The course of a run ------------------------------------------------------
 
-Task<bool> Reshaper::Run() {
+Task<void> Reshaper::Run() {
   v1::ClientRequest request;
   request.mutable_admin()->mutable_cluster_status();
   (void)co_await List();
   const CallResult status = co_await Call(NodeId(world_.options().founder - 1), request);
   cluster_id_ = absl::HexStringToBytes(status.response.admin().cluster_status().cluster_id());
   while (world_.faults_on()) {
-    (void)co_await Sleep(rng_.UniformDuration(world_.options().reshape_mean * 2));
+    co_await Sleep(rng_.UniformDuration(world_.options().reshape_mean * 2));
     if (world_.faults_on()) (void)co_await Step(CanLoseADisk());
   }
-  co_return co_await RegainShape();
+  co_await RegainShape();
 }
 
 Task<bool> Reshaper::Step(bool may_destroy) {
@@ -232,10 +231,10 @@ Task<bool> Reshaper::Step(bool may_destroy) {
   co_return co_await Replace(node, IsCalm() && rng_.Chance(1, 2));
 }
 
-Task<bool> Reshaper::RegainShape() {
+Task<void> Reshaper::RegainShape() {
   Note("wait for the moves to end");
-  (void)co_await AwaitDeletions(co_await AwaitSettled());
-  if (rng_.Chance(1, 3)) (void)co_await CheckRefusalOfWrites();
+  co_await AwaitDeletions(co_await AwaitSettled());
+  if (rng_.Chance(1, 3)) co_await CheckRefusalOfWrites();
   if (rng_.Chance(1, 3)) (void)co_await Replace(DrawVictim(), /*from_old_copy=*/true);
   Note("give every node every shard");
   v1::MembershipRequest request;
@@ -243,11 +242,10 @@ Task<bool> Reshaper::RegainShape() {
   for (;;) {  // it is refused while a node is down
     const State everywhere = co_await Ask(request);
     if (everywhere.has_value()) break;
-    (void)co_await Sleep(kPoll);
+    co_await Sleep(kPoll);
   }
   (void)co_await AwaitSettled();
-  while (!CanLoseADisk()) (void)co_await Sleep(kPoll);
-  co_return true;
+  while (!CanLoseADisk()) co_await Sleep(kPoll);
 }
 
 // --- Steps --------------------------------------------------------------------
@@ -293,7 +291,7 @@ Task<bool> Reshaper::Drain(std::string name, bool remove) {
       absl::c_find_if(draining->nodes(), [&](const auto& node) { return node.name() == name; });
   const NodeId node(static_cast<uint32_t>(member - draining->nodes().begin()));
   if (!remove) {
-    (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
+    co_await Sleep(rng_.UniformDuration(kNewsSpread));
     Note(absl::StrCat("node drain --cancel ", name));
     request.set_cancel_drain(name);
     co_return (co_await Ask(request)).has_value();
@@ -303,12 +301,12 @@ Task<bool> Reshaper::Drain(std::string name, bool remove) {
   for (;;) {  // ends when the node has been drained
     const State removed = co_await Ask(request);
     if (removed.has_value()) break;
-    (void)co_await Sleep(kPoll);
+    co_await Sleep(kPoll);
   }
   GRAPHDB_COVER("reshaper.removed");
   if (world_.config_changes(node).clears_bootstrap) GRAPHDB_COVER("reshaper.founder_removed");
   removed_ = node;
-  (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
+  co_await Sleep(rng_.UniformDuration(kNewsSpread));
   removed_.reset();
   // Otherwise the node discards its data itself when it learns that it has been added again.
   if (rng_.Chance(1, 2)) world_.Wipe(node);
@@ -328,13 +326,13 @@ Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
   if (from_old_copy) {
     GRAPHDB_COVER("reshaper.older_copy");
     const World::Folders copy = world_.CopyFolders(node);
-    (void)co_await Sleep(kNewsSpread);
+    co_await Sleep(kNewsSpread);
     world_.PutBack(node, copy);
     outdated_ = {node, StoreId(member.store_id())};
-    (void)co_await Sleep(kNewsSpread);
+    co_await Sleep(kNewsSpread);
   } else {
     world_.Wipe(node);
-    (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
+    co_await Sleep(rng_.UniformDuration(kNewsSpread));
   }
   v1::MembershipRequest request;
   request.mutable_replace()->set_name(member.name());
@@ -342,7 +340,7 @@ Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
   for (;;) {  // a node on an older copy may answer once more before it stops
     const State replaced = co_await Ask(request);
     if (replaced.has_value()) break;
-    (void)co_await Sleep(kPoll);
+    co_await Sleep(kPoll);
   }
   GRAPHDB_COVER("reshaper.replaced");
   if (world_.config_changes(node).clears_bootstrap) GRAPHDB_COVER("reshaper.founder_replaced");
@@ -358,16 +356,16 @@ Task<bool> Reshaper::FillDisks() {
   const NodeId second = DrawNode();
   Note(absl::StrCat("the disks of ", NodeName(first), " and ", NodeName(second), " fill up"));
   for (const NodeId node : {first, second}) world_.ReportFreeBytes(node, rng_.Below(kMinFreeBytes));
-  (void)co_await Sleep(rng_.UniformDuration(kNewsSpread));
+  co_await Sleep(rng_.UniformDuration(kNewsSpread));
   for (const NodeId node : {first, second}) world_.ReportFreeBytes(node, UINT64_MAX);
   co_return true;
 }
 
-Task<bool> Reshaper::CheckRefusalOfWrites() {
+Task<void> Reshaper::CheckRefusalOfWrites() {
   Note("every disk fills up");
   const uint32_t nodes = world_.options().nodes;
   for (uint32_t n = 0; n < nodes; ++n) world_.ReportFreeBytes(NodeId(n), kMinFreeBytes - 1);
-  (void)co_await Sleep(kNewsSpread);
+  co_await Sleep(kNewsSpread);
   v1::ClientRequest request;
   request.set_timeout_ms(static_cast<uint32_t>(kNewsSpread.milliseconds()));
   request.mutable_batch()->add_ops()->mutable_delete_node()->set_id(UINT32_MAX);
@@ -380,10 +378,10 @@ Task<bool> Reshaper::CheckRefusalOfWrites() {
     Fail(gateway, "did not refuse a write although every disk is full");
   }
   for (uint32_t n = 0; n < nodes; ++n) world_.ReportFreeBytes(NodeId(n), UINT64_MAX);
-  co_return co_await Sleep(kNewsSpread);
+  co_await Sleep(kNewsSpread);
 }
 
-Task<bool> Reshaper::AwaitDeletions(v1::MembershipState state) {
+Task<void> Reshaper::AwaitDeletions(v1::MembershipState state) {
   for (int n = 0; n < state.nodes_size(); ++n) {
     const NodeId node(static_cast<uint32_t>(n));
     for (const v1::ShardPlacement& shard : state.shards()) {
@@ -391,11 +389,10 @@ Task<bool> Reshaper::AwaitDeletions(v1::MembershipState state) {
       doing_ = absl::StrCat(NodeName(node), " deletes shard ", shard.shard());
       const ShardId id(static_cast<uint16_t>(shard.shard()));
       while (!world_.Up(node) || HoldsKeysOf(*world_.engine(node), id, world_.options().shards)) {
-        (void)co_await Sleep(kPoll);
+        co_await Sleep(kPoll);
       }
     }
   }
-  co_return true;
 }
 
 void Reshaper::Forge(NodeId target) {
@@ -451,7 +448,7 @@ Task<v1::MembershipState> Reshaper::AwaitSettled() {
   for (;;) {  // the run ends if it takes too long
     const v1::MembershipState state = co_await List();
     if (IsSettled(state)) co_return state;
-    (void)co_await Sleep(kPoll);
+    co_await Sleep(kPoll);
   }
 }
 
@@ -462,9 +459,9 @@ Completion<CallResult> Reshaper::Call(NodeId gateway, const v1::ClientRequest& r
   return answered;
 }
 
-Completion<bool> Reshaper::Sleep(Duration time) {
-  Completion<bool> woken;
-  operator_.After(time, [woken]() mutable { woken.Resolve(true); });
+Completion<void> Reshaper::Sleep(Duration time) {
+  Completion<void> woken;
+  operator_.After(time, [woken]() mutable { woken.Resolve(); });
   return woken;
 }
 

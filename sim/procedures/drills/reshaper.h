@@ -49,31 +49,31 @@ class Reshaper final : public Activity {
   // Unset if the request was refused for good.
   using State = std::optional<v1::MembershipState>;
 
-  Task<bool> Run();
+  Task<void> Run();
   Task<bool> Step(bool may_destroy);
-  Task<bool> RegainShape();
+  Task<void> RegainShape();
 
   Task<bool> Move(v1::MembershipState state);
   Task<bool> Balance(uint32_t factor);
   Task<bool> Drain(std::string name, bool remove);
   Task<bool> Replace(NodeId node, bool from_old_copy);
   Task<bool> FillDisks();
-  Task<bool> CheckRefusalOfWrites();
-  Task<bool> AwaitDeletions(v1::MembershipState state);
+  Task<void> CheckRefusalOfWrites();
+  Task<void> AwaitDeletions(v1::MembershipState state);
   void Forge(NodeId target);
 
   Task<State> Ask(v1::MembershipRequest request);
   Task<v1::MembershipState> List();
   Task<v1::MembershipState> AwaitSettled();
   Completion<CallResult> Call(NodeId gateway, const v1::ClientRequest& request);
-  Completion<bool> Sleep(Duration time);
+  Completion<void> Sleep(Duration time);
 
   void CheckVoters();
   void CheckTerms();
   void CheckDeletions();
   void CheckRemoved();
   void InterruptDeletions();
-  Task<bool> CrashSoon(NodeId node);
+  Task<void> CrashSoon(NodeId node);
   bool Votes(NodeId node, ShardId group) const;
   bool CanLoseADisk() const;
   bool IsCalm() const;
