@@ -427,7 +427,7 @@ void Applier::PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::st
   record.set_start_ts(txn.start_ts());
   record.set_commit_ts(commit_ts.value());
   record.set_result(result);
-  if (state_.cluster_version() >= kForgottenSessionsClusterVersion) {
+  if (FeaturesOf(state_).forgotten_sessions) {
     record.set_issued_unix_s(txn.issued_unix_s());
   }
   PutResult(shard_, txn.session(), txn.sequence(), record, commit_ts, batch_);

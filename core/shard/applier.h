@@ -66,7 +66,7 @@ class Applier {
                                        const Touched& touched, uint32_t own_kinds);
   bool ValidateUniqueKeys(const Touched& touched, const KeyVersions& versions);  // rule X7
   void RefuseAtLimit();
-  bool HasKeysVersion() const { return state_.cluster_version() >= kKeysClusterVersion; }
+  bool HasKeysVersion() const { return FeaturesOf(state_).unique_keys; }
   // Runs after everything else that the entry does.
   absl::Status UpdateIndexes(v1::ShardCommand::BodyCase kind);
   void Refuse(v1::Verdict verdict, std::string message);
@@ -91,7 +91,7 @@ class Applier {
   void CountInTestFormat();
 
   // applier_collect.cc
-  bool HasGarbageQueue() const { return state_.cluster_version() >= kGarbageQueueClusterVersion; }
+  bool HasGarbageQueue() const { return FeaturesOf(state_).garbage_queue; }
   void BeginGarbageQueue();
   // At this read floor there may be something to collect.
   void NoteCollectDue(Timestamp floor);

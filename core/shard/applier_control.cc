@@ -47,7 +47,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
 absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
   ImportTarget import(shard_, slots_, reader_, &state_, batch_);
   LiveSide live(shard_, slots_, reader_, &state_, batch_);
-  const bool has_integrity_version = state_.cluster_version() >= kIntegrityClusterVersion;
+  const bool has_integrity_version = FeaturesOf(state_).integrity;
   switch (control.action_case()) {
     case v1::ShardControl::kClose:
       state_.set_closed(std::max(state_.closed(), control.close()));
@@ -117,7 +117,7 @@ absl::StatusOr<bool> Applier::ChangeHolds(const v1::ShardControl& control) {
     accepted = MayTake(control.take_hold(), state_) && holds.Take(control.take_hold(), *log);
     // The timestamps of the stream may be below those that the shard has logged on its own.
     const bool follows = control.take_hold().follows_stream() != 0 && !ServesClients(state_) &&
-                         state_.cluster_version() >= kIntegrityClusterVersion;
+                         FeaturesOf(state_).integrity;
     if (accepted && follows && !log->logging()) log->clear_highest();
   }
   if (control.has_renew_hold()) accepted = holds.Renew(control.renew_hold(), *log);
@@ -189,11 +189,10 @@ absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool t
   PutWrite(key, ts, tombstone, value);
   GRAPHDB_RETURN_IF_ERROR(NoteClientWrite(key, ts, tombstone, adds));
   if (storage::IsUniqueKey(key)) {
-    const bool notes = state_.cluster_version() >= kSortedBuildsClusterVersion &&
-                       std::exchange(notes_key_write_, false);
+    const bool notes = FeaturesOf(state_).sorted_builds && std::exchange(notes_key_write_, false);
     return notes ? NoteKeyWrite(reader_, shard_, ts, batch_) : absl::OkStatus();
   }
-  if (!state_.written() && VersionOf(state_.cluster_version()) >= kMigrationClusterVersion) {
+  if (!state_.written() && FeaturesOf(state_).migration) {
     state_.set_written(!GRAPHDB_MUTANT("rule-M1.own-writes"));
     PutState();
   }

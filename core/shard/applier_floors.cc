@@ -29,14 +29,14 @@ absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
   const uint32_t version = set.version();
   if (version <= state_.cluster_version()) return absl::OkStatus();
   GRAPHDB_COVER("shard.cluster_version_switched");
-  const auto reaches = [&](uint32_t step) {
-    return VersionOf(state_.cluster_version()) < step && step <= version;
+  const auto reaches = [&](bool Features::* feature) {
+    return !(FeaturesOf(state_).*feature) && Features{version}.*feature;
   };
-  if (reaches(kIndexClusterVersion)) {
+  if (reaches(&Features::indexes)) {
     AddLabelIndex(state_.mutable_indexes());
     GRAPHDB_RETURN_IF_ERROR(SummarizePrepared());
   }
-  if (reaches(kMigrationClusterVersion)) {
+  if (reaches(&Features::migration)) {
     GRAPHDB_RETURN_IF_ERROR(NoteEarlierWrites());
     // Restored deltas leave old versions and tombstones that no entry of this log has written.
     // One pass of the collector finds out when they can be removed.
@@ -47,11 +47,11 @@ absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
       GRAPHDB_RETURN_IF_ERROR(it->status());
     }
   }
-  if (reaches(kIntegrityClusterVersion) && state_.live().role().mode() == v1::LIVE_FOLLOWER &&
+  if (reaches(&Features::integrity) && state_.live().role().mode() == v1::LIVE_FOLLOWER &&
       state_.live().through() != 0) {
     state_.mutable_live()->set_stored_earlier(true);
   }
-  if (reaches(kGarbageQueueClusterVersion)) BeginGarbageQueue();
+  if (reaches(&Features::garbage_queue)) BeginGarbageQueue();
   state_.set_cluster_version(version);
   PutState();
   return absl::OkStatus();

@@ -22,7 +22,7 @@ constexpr uint64_t kChangeRecordBytes = 1U << 20U;
 
 absl::StatusOr<bool> ChangeRecorder::ServesFeed() {
   const v1::ChangeLogState& log = state_->changes();
-  if (state_->cluster_version() < kIntegrityClusterVersion || !log.logging()) return false;
+  if (!FeaturesOf(*state_).integrity || !log.logging()) return false;
   if (!feed_limit_.has_value()) {
     GRAPHDB_ASSIGN_OR_RETURN(const HoldTable holds, HoldTable::Load(shard_, reader_));
     feed_limit_ = holds.FeedBytesLimit();
@@ -31,8 +31,7 @@ absl::StatusOr<bool> ChangeRecorder::ServesFeed() {
 }
 
 absl::StatusOr<bool> ChangeRecorder::ChargesCopies() {
-  if (state_->cluster_version() < kBackupSwitchClusterVersion ||
-      state_->changes().versions_from() == 0) {
+  if (!FeaturesOf(*state_).backup_switch || state_->changes().versions_from() == 0) {
     return false;
   }
   if (!charges_copies_.has_value()) {
@@ -106,13 +105,13 @@ void ChangeRecorder::AddRetry(v1::RetryRecord retry) {
 void ChangeRecorder::EndRecord() {
   if (bytes_ == 0) return;
   v1::ChangeLogState* const log = state_->mutable_changes();
-  if (state_->cluster_version() >= kOperationsClusterVersion && log->logging()) {
+  if (FeaturesOf(*state_).operations && log->logging()) {
     log->set_highest(std::max(log->highest(), record_.commit_ts()));
     record_.set_highest(log->highest());
     if (GRAPHDB_MUTANT("rule-B1.records-know-highest")) record_.set_highest(record_.commit_ts());
     // What a follower has resolved as a database of its own says nothing about the stream.
-    const bool copies = state_->cluster_version() >= kIntegrityClusterVersion &&
-                        state_->live().role().mode() == v1::LIVE_FOLLOWER;
+    const bool copies =
+        FeaturesOf(*state_).integrity && state_->live().role().mode() == v1::LIVE_FOLLOWER;
     record_.set_resolved(copies ? state_->live().through() : log->resolved());
     record_.set_bytes_before(log->bytes());
   }

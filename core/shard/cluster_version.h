@@ -19,57 +19,71 @@ namespace graphdb::shard {
 
 // The version of the first release, and of state that names none.
 inline constexpr uint32_t kFirstClusterVersion = 1;
-// Adds the change log, holds, the write fence and imports.
-inline constexpr uint32_t kMigrationClusterVersion = 2;
-// Adds indexes, constraints, maintained counts and transactions that span several log entries.
-inline constexpr uint32_t kIndexClusterVersion = 3;
-// Adds the topology, the cluster key and users.
-inline constexpr uint32_t kMembershipClusterVersion = 4;
-// Allows temporal values and points as properties.
-inline constexpr uint32_t kTemporalClusterVersion = 5;
-// Adds histories, and founding a cluster with the users of a backup.
-inline constexpr uint32_t kHistoryClusterVersion = 6;
-// Adds unique keys, exact validation of equality searches, and reservations.
-inline constexpr uint32_t kKeysClusterVersion = 7;
-// Adds indexes and constraints other than range indexes and uniqueness constraints on nodes.
-inline constexpr uint32_t kIndexKindsClusterVersion = 8;
-// Adds time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
-inline constexpr uint32_t kOperationsClusterVersion = 9;
-// Adds deleted values to change records, the change feed on the follower of a live migration, and
-// the recount on request.
-inline constexpr uint32_t kIntegrityClusterVersion = 10;
-// Ends and begins the chains of a backup exactly at the switches of a live migration (rule B11).
-inline constexpr uint32_t kBackupSwitchClusterVersion = 11;
-// Allows lookup indexes to be dropped and created.
-inline constexpr uint32_t kLookupClusterVersion = 10;
-// Adds full-text indexes with analyzer version 2.
-inline constexpr uint32_t kAnalyzersClusterVersion = 10;
-// Lets explicit transactions reserve data and move to a later timestamp.
-inline constexpr uint32_t kTurnsClusterVersion = 10;
-// Adds sorted runs, which enter the engine as table files.
-inline constexpr uint32_t kRunsClusterVersion = 10;
-// Collects garbage through a queue, stores the clock of retention, and lets session marks expire.
-inline constexpr uint32_t kGarbageQueueClusterVersion = 10;
-// Lets an import that extends a copy keep the counts and the unique keys, the follower of a live
-// migration keep counts, and a member stage Raft snapshots compressed.
-inline constexpr uint32_t kDeltaClusterVersion = 10;
-// Adds sorted imports and the bulk load of rows.
-inline constexpr uint32_t kSortedImportClusterVersion = 10;
-// Lets a bulk load of rows yield to a client's write.
-inline constexpr uint32_t kYieldingLoadClusterVersion = 11;
-// Builds indexes by sorted tables, and checks a constraint in the order of its index.
-inline constexpr uint32_t kSortedBuildsClusterVersion = 10;
-// Stores the checkpoint of a full snapshot in the state of the backup.
-inline constexpr uint32_t kResumedBackupClusterVersion = 10;
-// Shards scan for changes, search relationships by type alone, and rank full-text matches.
-inline constexpr uint32_t kLargeQueriesClusterVersion = 10;
-// Records how far expired session marks reach before it removes them (rule T7).
-inline constexpr uint32_t kForgottenSessionsClusterVersion = 11;
 // What this program knows. Raise it with the first behaviour that depends on it.
 inline constexpr uint32_t kNewestClusterVersion = 11;
 // N + 1 for tests: its commands are counted in the shard's state. Only the simulator runs
 // programs that say they know it, so no real cluster ever switches to it.
 inline constexpr uint32_t kTestClusterVersion = kNewestClusterVersion + 1;
+
+// What a cluster version allows. Code tests a feature, and never compares versions.
+struct Features {
+  uint32_t version = kFirstClusterVersion;
+
+  bool migration = version >= 2;  // the change log, holds, the write fence and imports
+  // Indexes, constraints, maintained counts and transactions that span several log entries.
+  bool indexes = version >= 3;
+  bool membership = version >= 4;       // the topology, the cluster key and users
+  bool temporal_values = version >= 5;  // and points, as properties
+  bool histories = version >= 6;        // and founding a cluster with the users of a backup
+  bool unique_keys = version >= 7;      // and exact validation of equality searches; reservations
+  // Indexes and constraints other than range indexes and uniqueness constraints on nodes.
+  bool index_kinds = version >= 8;
+  // Time marks, continuous backup, the change feed, zones, automatic repair and key rotation.
+  bool operations = version >= 9;
+
+  // Deleted values in change records, the change feed on the follower of a live migration, and the
+  // recount on request.
+  bool integrity = version >= 10;
+  bool lookup_indexes = version >= 10;   // they can be dropped and created
+  bool later_analyzers = version >= 10;  // full-text indexes with analyzer version 2
+  bool turns = version >= 10;  // explicit transactions reserve data and move to a later timestamp
+  bool sorted_runs = version >= 10;     // they enter the engine as table files
+  bool sorted_imports = version >= 10;  // and the bulk load of rows
+  // Indexes are built by sorted tables, and a constraint is checked in the order of its index.
+  bool sorted_builds = version >= 10;
+  // Garbage is collected through a queue, the clock of retention is stored, and session marks
+  // expire.
+  bool garbage_queue = version >= 10;
+  // An import that extends a copy keeps the counts and the unique keys, the follower of a live
+  // migration keeps counts, and a member stages Raft snapshots compressed.
+  bool delta_counts = version >= 10;
+  bool resumed_backups = version >= 10;  // the backup stores the checkpoint of a full snapshot
+  // Shards scan for changes, search relationships by type alone, and rank full-text matches.
+  bool large_queries = version >= 10;
+
+  // The chains of a backup end and begin exactly at the switches of a live migration (rule B11).
+  bool backup_switch = version >= 11;
+  bool yielding_loads = version >= 11;  // a bulk load of rows yields to a client's write
+  // A shard records how far expired session marks reach before it removes them (rule T7).
+  bool forgotten_sessions = version >= 11;
+};
+
+// Of the state of a shard or of the meta group, in any of its forms.
+template <typename State>
+constexpr Features FeaturesOf(const State& state) {
+  if constexpr (requires { state.cluster_version(); }) {
+    return {state.cluster_version()};
+  } else {
+    return {state.cluster_version};
+  }
+}
+
+// The first version that has the feature, as in VersionWith(&Features::indexes).
+constexpr uint32_t VersionWith(bool Features::* feature) {
+  Features features;
+  while (!(features.*feature)) features = {features.version + 1};
+  return features.version;
+}
 
 inline uint32_t VersionOf(uint32_t stored) {
   return stored < kFirstClusterVersion ? kFirstClusterVersion : stored;

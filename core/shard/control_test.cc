@@ -34,7 +34,7 @@ class Shard : public Machine {
   }
   void Upgrade() {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kMigrationClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::migration));
     Run(command);
   }
   bool Control(const v1::ShardControl& control) {

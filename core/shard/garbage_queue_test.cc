@@ -21,7 +21,9 @@ namespace {
 
 class QueueShard : public Machine {
  public:
-  explicit QueueShard(uint32_t version = kGarbageQueueClusterVersion) { SwitchTo(version); }
+  explicit QueueShard(uint32_t version = VersionWith(&Features::garbage_queue)) {
+    SwitchTo(version);
+  }
 
   static std::string KeyOf(uint64_t node) { return storage::NodeKey(ElementId(node)); }
   void SwitchTo(uint32_t version) {
@@ -170,12 +172,12 @@ TEST(GarbageQueueTest, RecordsHaveTheirGoldenBytes) {
 bool CollectsExactlyTheGarbage(uint64_t seed) {
   constexpr uint64_t kNodes = 4;
   Random random(seed);
-  QueueShard m(kOperationsClusterVersion);
+  QueueShard m(VersionWith(&Features::operations));
   std::map<uint64_t, std::map<uint64_t, bool>> tombstones;  // by node and timestamp
   const uint64_t upgrade_at = 10 * (1 + random.Below(30));
   uint64_t floor = 0;
   for (uint64_t now = 10; now <= 400; now += 10) {
-    if (now == upgrade_at) m.SwitchTo(kGarbageQueueClusterVersion);
+    if (now == upgrade_at) m.SwitchTo(VersionWith(&Features::garbage_queue));
     const uint64_t node = 1 + random.Below(kNodes);
     const bool tombstone = m.Live(QueueShard::KeyOf(node)) && random.Chance(1, 3);
     m.Write(node, now, tombstone);
@@ -213,10 +215,10 @@ TEST(GarbageQueueTest, L5CommitsAndTheUpgradeLeaveNoGarbageUnlisted) {
   for (const char* mutant :
        {"rule-L5.queues-commits", "rule-L5.walks-at-upgrade", "rule-L5.queues-what-is-left"}) {
     EXPECT_TRUE(HoldsAndIsGuarded(mutant, [] {
-      QueueShard m(kOperationsClusterVersion);
+      QueueShard m(VersionWith(&Features::operations));
       m.Write(1, 10);
       m.Write(1, 20);
-      m.SwitchTo(kGarbageQueueClusterVersion);
+      m.SwitchTo(VersionWith(&Features::garbage_queue));
       m.Drain(5);
       m.Write(2, 30);
       m.Write(2, 40);
@@ -264,10 +266,10 @@ TEST(GarbageQueueTest, T7ADelayedFenceExpires) {
 }
 
 TEST(GarbageQueueTest, T7AMarkLastsUntilTheSessionFloorPassesIt) {
-  QueueShard m(kOperationsClusterVersion);
+  QueueShard m(VersionWith(&Features::operations));
   m.Write(2, 10);
   m.RaiseFloors(20, 20);
-  m.SwitchTo(kGarbageQueueClusterVersion);
+  m.SwitchTo(VersionWith(&Features::garbage_queue));
   m.Floors(100, /*session_floor=*/90);
   m.Floors(200, /*session_floor=*/100);
   EXPECT_EQ(m.Fence(9, 210).fence, v1::FENCE_UNKNOWN) << "its age counts from the upgrade";

@@ -48,8 +48,7 @@ absl::StatusOr<bool> ImportTarget::SetStep(const v1::SetImportStep& step) {
   if (migrates && step.step() != v1::IMPORT_END) return false;
   import->set_token(step.token());
   import->set_step(step.step());
-  import->set_yields(step.yields() && BlocksWrites(*import) &&
-                     state_->cluster_version() >= kYieldingLoadClusterVersion);
+  import->set_yields(step.yields() && BlocksWrites(*import) && FeaturesOf(*state_).yielding_loads);
   if (step.step() == v1::IMPORT_COPY) {
     import->set_copying(true);
     import->set_visible_through(step.visible_through());

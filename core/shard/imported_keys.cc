@@ -30,7 +30,7 @@ storage::KeyRange ImportedNodeKeys(ShardId shard) {
 }
 
 bool IsSealedFor(const v1::ShardStateRecord& state, uint64_t token) {
-  return state.cluster_version() >= kDeltaClusterVersion && state.import().copying() &&
+  return FeaturesOf(state).delta_counts && state.import().copying() &&
          state.import().token() == token && state.import().step() == v1::IMPORT_SEAL;
 }
 
@@ -82,7 +82,7 @@ bool ExtendsCopy(const v1::ShardStateRecord& state, const env::KvBatch& batch) {
     return op.kind == env::KvBatch::Kind::kDeleteRange &&
            storage::TagOfKey(op.key) == storage::Tag::kNode;
   };
-  return state.cluster_version() >= kDeltaClusterVersion && state.import().copying() &&
+  return FeaturesOf(state).delta_counts && state.import().copying() &&
          !GRAPHDB_MUTANT("rule-X12.keeps-derived") && absl::c_none_of(batch.ops(), clears);
 }
 

@@ -24,7 +24,7 @@ class DeltaShard {
  public:
   DeltaShard() {
     v1::ShardCommand version;
-    version.mutable_cluster_version()->set_version(kDeltaClusterVersion);
+    version.mutable_cluster_version()->set_version(VersionWith(&Features::delta_counts));
     m_.Run(version);
     set_.set_generation(KeyGeneration(1, 0));
     set_.set_label("U");

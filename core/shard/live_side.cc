@@ -30,24 +30,20 @@ uint64_t ReadFloorLimit(const v1::ShardStateRecord& state) {
 // An abandoned follower removes versions behind its digest, with which the counts are compared.
 bool CountsStream(const v1::ShardStateRecord& state) {
   const v1::LiveShard& live = state.live();
-  return state.cluster_version() >= kDeltaClusterVersion && live.through() != 0 &&
+  return FeaturesOf(state).delta_counts && live.through() != 0 &&
          Follows(live.role(), live.role().stream());
 }
 
 bool MayTake(const v1::TakeHold& take, const v1::ShardStateRecord& state) {
-  if (take.follows_stream() == 0 || state.cluster_version() < kIntegrityClusterVersion) {
+  if (take.follows_stream() == 0 || !FeaturesOf(state).integrity) {
     return ServesClients(state) || !take.hold().keeps_changes();
   }
   return take.hold().kind() == v1::HOLD_FEED && Follows(state.live().role(), take.follows_stream());
 }
 
-bool LiveSide::HasIntegrityVersion() const {
-  return state_->cluster_version() >= kIntegrityClusterVersion;
-}
+bool LiveSide::HasIntegrityVersion() const { return FeaturesOf(*state_).integrity; }
 
-bool LiveSide::CarriesBackup() const {
-  return state_->cluster_version() >= kBackupSwitchClusterVersion;
-}
+bool LiveSide::CarriesBackup() const { return FeaturesOf(*state_).backup_switch; }
 
 bool LiveSide::Accepts(const v1::SetLiveRole& set) const {
   const v1::LiveRole& wanted = set.role();

@@ -61,7 +61,7 @@ class Side : public Machine {
  public:
   Side() {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kMigrationClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::migration));
     Run(command);
   }
   explicit Side(v1::LiveMode mode, uint64_t base = 0) : Side() { Set(Role(mode, 1, 1, base)); }
@@ -323,7 +323,7 @@ Side AfterCutover() {
 TEST(LiveRetryTest, ARetryOfAForgottenSessionDoesNotRunAfterACutover) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-M4.carries-floors", [] {
     v1::ShardCommand upgrade;
-    upgrade.mutable_cluster_version()->set_version(kForgottenSessionsClusterVersion);
+    upgrade.mutable_cluster_version()->set_version(VersionWith(&Features::forgotten_sessions));
     Side old(v1::LIVE_PRIMARY);
     old.Run(upgrade);
     old.Commit(1, 2, WriteOf(1), 1);
@@ -411,7 +411,7 @@ TEST(LiveDigestTest, IsTheSameForAnyOrderOfWritesAndScans) {
 
 class FeedSide : public Side {
  public:
-  explicit FeedSide(v1::LiveMode mode, uint32_t version = kIntegrityClusterVersion) {
+  explicit FeedSide(v1::LiveMode mode, uint32_t version = VersionWith(&Features::integrity)) {
     SwitchTo(version);
     Set(Role(mode, 1, 1, mode == v1::LIVE_FOLLOWER ? 1 : 0));
   }
@@ -451,14 +451,14 @@ TEST(LiveFeedTest, ATombstoneHasTheDeletedValueOnlyForTheFeedAndFromVersion10) {
     return side.Before();
   };
   EXPECT_TRUE(HoldsAndIsGuarded("rule-B8.logs-before", [&] {
-    return before(kIntegrityClusterVersion, true) == Record(1, "Last");
+    return before(VersionWith(&Features::integrity), true) == Record(1, "Last");
   }));
-  EXPECT_EQ(before(kIntegrityClusterVersion, false), "");
-  EXPECT_EQ(before(kOperationsClusterVersion, true), "");
+  EXPECT_EQ(before(VersionWith(&Features::integrity), false), "");
+  EXPECT_EQ(before(VersionWith(&Features::operations), true), "");
 }
 
 TEST(LiveFeedTest, AFollowerLogsOnlyUnderTheHoldOfItsStream) {
-  EXPECT_FALSE(FeedSide(v1::LIVE_FOLLOWER, kOperationsClusterVersion).TakeFeedHold(1));
+  EXPECT_FALSE(FeedSide(v1::LIVE_FOLLOWER, VersionWith(&Features::operations)).TakeFeedHold(1));
   FeedSide side(v1::LIVE_FOLLOWER);
   side.Apply(Packed(1, 5));
   EXPECT_EQ(side.Logged(), 0);
@@ -497,7 +497,7 @@ TEST(LiveFeedTest, LargeDeletedValuesAreDividedAmongRecords) {
 TEST(LiveStreamTest, AFollowerCountsAfterItsBackfillAndKeepsTheCounts) {
   Side side;
   v1::ShardCommand version;
-  version.mutable_cluster_version()->set_version(kDeltaClusterVersion);
+  version.mutable_cluster_version()->set_version(VersionWith(&Features::delta_counts));
   side.Run(version);
   v1::ShardControl step;
   step.mutable_build_step()->set_timestamp(1);
@@ -533,10 +533,10 @@ TEST(LiveStreamTest, AFollowerCountsAfterItsBackfillAndKeepsTheCounts) {
 }
 
 TEST(LiveFeedTest, AFollowerKnowsThatItHasStoredVersionsBeforeVersion10) {
-  FeedSide side(v1::LIVE_FOLLOWER, kOperationsClusterVersion);
+  FeedSide side(v1::LIVE_FOLLOWER, VersionWith(&Features::operations));
   side.Apply(Packed(1, 5));
   EXPECT_EQ(side.Reply().live().highest_stored(), 0U);
-  side.SwitchTo(kIntegrityClusterVersion);
+  side.SwitchTo(VersionWith(&Features::integrity));
   EXPECT_TRUE(side.Reply().live().stored_earlier());
 }
 
@@ -585,15 +585,15 @@ TEST(LiveBackupTest, TheCommitsOfAPrimaryOutlastItsRoleAndARepairFromVersion11) 
     side.Set(Role(v1::LIVE_FOLLOWER, 5, 5));
     return side.Logged();
   };
-  const auto keeps = [&] { return logged(kBackupSwitchClusterVersion) == 1; };
+  const auto keeps = [&] { return logged(VersionWith(&Features::backup_switch)) == 1; };
   EXPECT_TRUE(HoldsAndIsGuarded("rule-B11.hold-with-role", keeps));
   EXPECT_TRUE(HoldsAndIsGuarded("rule-B11.keeps-last-changes", keeps));
-  EXPECT_EQ(logged(kIntegrityClusterVersion), 0);
+  EXPECT_EQ(logged(VersionWith(&Features::integrity)), 0);
 }
 
 TEST(LiveBackupTest, TheBudgetLimitsTheVersionsThatAFollowerKeepsForItsBackup) {
   FeedSide side(v1::LIVE_FOLLOWER);
-  SwitchThereAndBack(&side, kBackupSwitchClusterVersion);
+  SwitchThereAndBack(&side, VersionWith(&Features::backup_switch));
   side.Apply(Packed(2, 10), 0, 4);
   ASSERT_EQ(side.Reply().holds_size(), 1);
   EXPECT_FALSE(side.Reply().holds(0).over_budget());

@@ -68,7 +68,7 @@ absl::Status DropOldMarks(uint64_t retention_ms, const env::KvReader& reader,
     past.set_kept_from(next.marks().timestamps(0));
   }
   const v1::BackupState& backup = state->backup();
-  const bool awaits_switches = state->cluster_version() >= kBackupSwitchClusterVersion;
+  const bool awaits_switches = FeaturesOf(*state).backup_switch;
   for (size_t i = 0; i < kRecordsPerStepMax() && past.first_block() < past.kept_block(); ++i) {
     if (backup.running() && (backup.has_hold() || awaits_switches)) {
       GRAPHDB_ASSIGN_OR_RETURN(const v1::MarkBlock next, ReadBlock(reader, past.first_block() + 1));

@@ -43,9 +43,11 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
   state->set_peers(found.peers());
   state->set_cluster_key(found.cluster_key());
   // A program that would not enforce the restored constraints must not join.
-  state->set_cluster_version(found.has_indexes() ? kIndexClusterVersion : kFirstClusterVersion);
+  state->set_cluster_version(found.has_indexes() ? VersionWith(&Features::indexes)
+                                                 : kFirstClusterVersion);
   if (found.has_topology()) {
-    state->set_cluster_version(std::max(found.cluster_version(), kMembershipClusterVersion));
+    state->set_cluster_version(
+        std::max(found.cluster_version(), VersionWith(&Features::membership)));
     v1::PutTopology put;
     *put.mutable_topology() = found.topology();
     ApplyTopology(put, state);
@@ -207,7 +209,8 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
         CheckClusterVersion("the cluster", parsed.cluster_version().version(), newest_));
   }
   if (parsed.found().has_topology()) {
-    const uint32_t version = std::max(parsed.found().cluster_version(), kMembershipClusterVersion);
+    const uint32_t version =
+        std::max(parsed.found().cluster_version(), VersionWith(&Features::membership));
     GRAPHDB_RETURN_IF_ERROR(CheckClusterVersion("the cluster", version, newest_));
   }
   MetaApplyResult result;

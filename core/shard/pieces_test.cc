@@ -50,7 +50,7 @@ v1::TxnPart Vacating(v1::TxnPart part, const storage::KeyRange& range) {
 
 class Shard : public Machine {
  public:
-  explicit Shard(uint32_t version = kIndexClusterVersion) { Switch(version); }
+  explicit Shard(uint32_t version = VersionWith(&Features::indexes)) { Switch(version); }
 
   void Switch(uint32_t version) {
     v1::ShardCommand command;
@@ -221,13 +221,13 @@ TEST(PiecesTest, ANewConstraintRefusesEvenAnEmptyLastPiece) {
 }
 
 TEST(PiecesTest, IntentsFromBeforeTheUpgradeStillConflict) {
-  Shard shard(kMigrationClusterVersion);
+  Shard shard(VersionWith(&Features::migration));
   shard.Commit(1, 2, Puts({Node(1)}));
   v1::TxnPart reads;
   reads.add_read_ranges()->set_begin(EdgesOf(1).begin);
   reads.mutable_read_ranges(0)->set_end(EdgesOf(1).end);
   ASSERT_EQ(shard.Prepare(10, reads), v1::VERDICT_DONE);
-  shard.Switch(kIndexClusterVersion);
+  shard.Switch(VersionWith(&Features::indexes));
   EXPECT_EQ(shard.Commit(11, 12, Puts({Edge(1, 7)})), v1::VERDICT_CONFLICT);
   shard.Resolve(10, v1::TXN_ABORTED, 0);
   EXPECT_EQ(shard.State().prepared->SerializeAsString(),

@@ -169,7 +169,7 @@ void PutRestoredShard(const RestoredData& data, ShardId shard, uint32_t num_shar
     range->set_first(span.first.value());
     range->set_last(span.last.value());
   }
-  state.set_cluster_version(kIndexClusterVersion);
+  state.set_cluster_version(VersionWith(&Features::indexes));
   if (data.has_garbage) state.set_collect_due(1);
   CountHolders(0, 0, state.mutable_prepared());
   v1::IndexState* const indexes = state.mutable_indexes();

@@ -82,7 +82,7 @@ absl::Status StoreResult(ShardId shard, const env::KvReader& reader, const v1::R
   v1::DedupeRecord record;
   record.set_commit_ts(retry.commit_ts());
   record.set_result(retry.result());
-  if (cluster_version >= kForgottenSessionsClusterVersion) {
+  if (Features{cluster_version}.forgotten_sessions) {
     record.set_issued_unix_s(retry.issued_unix_s());
   }
   PutResult(shard, retry.session(), retry.sequence(), record, age, batch);

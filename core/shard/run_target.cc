@@ -31,7 +31,7 @@ std::string StagedPieceKey(ShardId shard, uint64_t run, uint32_t piece) {
 }
 
 bool TakesRunsOf(const v1::ShardStateRecord& state, const v1::RunOwner& owner) {
-  if (state.cluster_version() < kRunsClusterVersion) return false;
+  if (!FeaturesOf(state).sorted_runs) return false;
   if (owner.stream() != 0) {
     return Follows(state.live().role(), owner.stream()) && state.live().through() == 0;
   }

@@ -49,9 +49,7 @@ bool AttemptShowsAge(uint32_t attempt, Duration age) {
   return attempt >= std::min<int64_t>(age.milliseconds() / kMillisecondsPerAttempt, INT32_MAX);
 }
 
-bool SessionMarks::RecordsRemovals() const {
-  return state_->cluster_version() >= kForgottenSessionsClusterVersion;
-}
+bool SessionMarks::RecordsRemovals() const { return FeaturesOf(*state_).forgotten_sessions; }
 
 bool SessionMarks::MayHaveForgotten(const v1::Fence& retry) const {
   const v1::ForgottenSessions& forgotten = state_->collection().forgotten();
@@ -82,7 +80,7 @@ void SessionMarks::Store(uint64_t session, v1::DroppedRecord mark) {
 }
 
 absl::Status SessionMarks::Update(const MarksBySession& dropped) {
-  const bool expire = state_->cluster_version() >= kGarbageQueueClusterVersion;
+  const bool expire = FeaturesOf(*state_).garbage_queue;
   for (const auto& [session, added] : dropped) {
     GRAPHDB_ASSIGN_OR_RETURN(v1::DroppedRecord mark, Stored(session));
     MergeMark(added, &mark);

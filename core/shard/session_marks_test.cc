@@ -27,7 +27,7 @@ struct Request {
 class SessionShard : public Machine {
  public:
   SessionShard(uint32_t expired_max, uint32_t held_max,
-               uint32_t version = kForgottenSessionsClusterVersion) {
+               uint32_t version = VersionWith(&Features::forgotten_sessions)) {
     limits_.set_expired_max(expired_max);
     limits_.set_held_max(held_max);
     limits_.set_retention_s(kRetention);
@@ -145,10 +145,10 @@ TEST(SessionMarksTest, AFirstAttemptIsRefusedAfterTheSessionOfItsRetryHasExpired
 }
 
 TEST(SessionMarksTest, AMarkOfAnEarlierVersionIsNotTakenForAnUndatedOne) {
-  SessionShard m(0, 1, kGarbageQueueClusterVersion);
+  SessionShard m(0, 1, VersionWith(&Features::garbage_queue));
   const Request request{1, 1, m.now() + 5 * kRetention};
   m.FirstAttempt(request);
-  m.SwitchTo(kForgottenSessionsClusterVersion);
+  m.SwitchTo(VersionWith(&Features::forgotten_sessions));
   for (int round = 0; round < 8; ++round) {
     m.Wait(1);
     EXPECT_EQ(m.Retry(request), v1::FENCE_UNKNOWN) << round;

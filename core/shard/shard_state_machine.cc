@@ -76,7 +76,7 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.needs_build_step = NeedsBuildStep(*record);
   view.journal_begun = record->indexes().journal_from() != 0;
   if (record->has_prepared()) view.prepared = record->prepared();
-  if (view.cluster_version >= kKeysClusterVersion) view.indexes = record->indexes();
+  if (FeaturesOf(view).unique_keys) view.indexes = record->indexes();
   return view;
 }
 

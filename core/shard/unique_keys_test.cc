@@ -34,7 +34,7 @@ class UniqueKeysTest : public testing::Test {
  protected:
   UniqueKeysTest() {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kKeysClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::unique_keys));
     m_.Run(command);
     Publish(1, /*retired=*/false);
   }
@@ -125,7 +125,7 @@ TEST(LateBlankTest, TheBlankGoesWhenTheFloorReachesIt) {
 // The replicas of a shard must agree while some of them run release 775458e.
 TEST(LateBlankTest, AnOlderClusterVersionCollectsItAtOnce) {
   Machine machine;
-  CommitAndRemoveSet(&machine, Blank(), kOperationsClusterVersion);
+  CommitAndRemoveSet(&machine, Blank(), VersionWith(&Features::operations));
   EXPECT_FALSE(machine.HasVersion(KeyOfNumber(1), 11));
 }
 
@@ -133,7 +133,7 @@ TEST(BuiltKeysTest, ABatchConflictsOnlyWithALaterWriteOfItsOwnKeys) {
   const auto verdict_after_claim_of = [](int64_t claimed) {
     Machine machine;
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::sorted_builds));
     machine.Run(command);
     EXPECT_EQ(machine.Commit(11, 12, Claim(claimed)), v1::VERDICT_DONE);
     v1::TxnPart batch = Claim(1);
@@ -149,7 +149,7 @@ TEST(BuiltKeysTest, ABatchConflictsOnlyWithALaterWriteOfItsOwnKeys) {
 TEST(BuiltKeysTest, ABatchDoesNotHideAWriteOfAClientOrCountAsOne) {
   Machine machine;
   v1::ShardCommand command;
-  command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+  command.mutable_cluster_version()->set_version(VersionWith(&Features::sorted_builds));
   machine.Run(command);
   const auto batch_of = [](int64_t number) {
     v1::TxnPart batch = Claim(number);
@@ -168,7 +168,7 @@ TEST(BuiltKeysTest, TheBatchesOfTwoBuildersConflict) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-X7.notes-key-batches", [] {
     Machine machine;
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::sorted_builds));
     machine.Run(command);
     const auto build = [&](uint64_t session, uint64_t start, int64_t number) {
       v1::OneShardCommit& commit = *command.mutable_commit();

@@ -31,7 +31,8 @@ std::string AnalyzerVersionOfNewIndex(TestCluster& cluster, const std::string& c
 TEST(AnalyzerVersionTest, AnOlderClusterRefusesVersion2) {
   TestCluster older({},
                     [](cluster::NodeOptions* options) {
-                      options->newest_version = shard::kAnalyzersClusterVersion - 1;
+                      options->newest_version =
+                          shard::VersionWith(&shard::Features::later_analyzers) - 1;
                     },
                     {.shards = 3});
   for (const char* config : {"`fulltext.analyzer_version`: 2", "`fulltext.analyzer`: 'czech'"}) {

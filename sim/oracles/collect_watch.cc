@@ -68,9 +68,8 @@ bool IsRecentBlank(const shard::ShardStateView& state, const std::string& key,
                    const std::optional<std::string>& value) {
   absl::string_view logical;
   Timestamp ts;
-  return state.cluster_version >= shard::kGarbageQueueClusterVersion &&
-         value == storage::VersionValue("") && storage::SplitVersionedKey(key, &logical, &ts) &&
-         ts > state.read_floor;
+  return shard::FeaturesOf(state).garbage_queue && value == storage::VersionValue("") &&
+         storage::SplitVersionedKey(key, &logical, &ts) && ts > state.read_floor;
 }
 
 // Whether the batch leaves a version older than that of `key`.
@@ -182,7 +181,7 @@ MaybeViolation CheckCollectDue(const env::KvReader& engine, uint32_t shards) {
           WithValues("an entry in the table of ages", "no entry", {.groups = {shard}})};
     }
     const auto state = shard::LoadShardState(shard, engine);
-    if (state.ok() && state->cluster_version >= shard::kGarbageQueueClusterVersion) {
+    if (state.ok() && shard::FeaturesOf(*state).garbage_queue) {
       if (MaybeViolation violation = CheckGarbageGoes(engine, shard)) return violation;
       continue;
     }

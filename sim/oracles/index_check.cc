@@ -345,7 +345,7 @@ MaybeViolation CheckImportKeeps(ShardId shard, const env::KvReader& before,
   const auto state = RecordOrEmpty<v1::ShardStateRecord>(*stored);
   if (!state.import().copying() || state.import().visible_through() == 0) return std::nullopt;
   const v1::ShardStateRecord old = StoredState(before, shard);
-  if (old.cluster_version() < shard::kDeltaClusterVersion) return std::nullopt;
+  if (!shard::FeaturesOf(old).delta_counts) return std::nullopt;
   const bool loses_counts = has_versions && old.indexes().counted() && !state.indexes().counted();
   const bool loses_keys =
       old.indexes().schema_revision() == state.indexes().schema_revision() &&

@@ -78,7 +78,8 @@ MaybeViolation ReadWatch::LookAtWitnessed(NodeId node, const ReplicaView& view, 
 MaybeViolation ReadWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& decision) {
   Group& of = groups_[group];
   of.committed = std::max(of.committed, index);
-  if (decision.version == shard::kKeysClusterVersion && group != kMetaGroup && !of.marks_from)
+  if (decision.version == shard::VersionWith(&shard::Features::unique_keys) &&
+      group != kMetaGroup && !of.marks_from)
     of.marks_from = index;
   if (!decision.one_shard) return std::nullopt;
   of.alone.emplace_back(index, decision.commit_ts);

@@ -28,9 +28,9 @@ MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
   Group& seen = groups_[group];
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice
   // The shards of a restored founder begin with their indexes (rule M8).
-  const bool begins_with_indexes = restored_ && group != kMetaGroup &&
-                                   seen.version == shard::kFirstClusterVersion &&
-                                   decision.version == shard::kIndexClusterVersion + 1;
+  const bool begins_with_indexes =
+      restored_ && group != kMetaGroup && seen.version == shard::kFirstClusterVersion &&
+      decision.version == shard::VersionWith(&shard::Features::indexes) + 1;
   // A cluster may be founded at any version.
   if (decision.version != seen.version + 1 && !decision.founds && !begins_with_indexes) {
     return Mismatch("version", GroupName(group) + " switches to its next version", seen.version + 1,

@@ -38,7 +38,7 @@ class VersionWatchTest : public testing::Test {
   }
   MaybeViolation Switch() {
     DecisionView switched;
-    switched.version = shard::kMigrationClusterVersion;
+    switched.version = shard::VersionWith(&shard::Features::migration);
     return watch_.OnCommitted(kMetaGroup, LogIndex(2), switched);
   }
 
@@ -101,7 +101,7 @@ class Member final : public Program {
 TEST(ProposalTest, WhoIsHeardWithAnOlderProgramKeepsALeaderFromTheSwitch) {
   for (const bool heard : {false, true}) {
     World world(RunOptions(), [](const ProgramOptions&, env::Env&) {
-      return std::make_unique<Member>(shard::kMigrationClusterVersion);
+      return std::make_unique<Member>(shard::VersionWith(&shard::Features::migration));
     });
     world.StartAll();
     VersionWatch watch(world);
@@ -125,7 +125,7 @@ TEST(ProposalTest, WhoIsHeardWithAnOlderProgramKeepsALeaderFromTheSwitch) {
 
 TEST(TooOldTest, ANodeStopsForItsAgeOnlyWhereMetaMovesOn) {
   for (const bool moves_on : {true, false}) {
-    const uint32_t version = moves_on ? shard::kMigrationClusterVersion : 0;
+    const uint32_t version = moves_on ? shard::VersionWith(&shard::Features::migration) : 0;
     World world(RunOptions(), [version](const ProgramOptions&, env::Env&) {
       return std::make_unique<Member>(version);
     });

@@ -24,9 +24,10 @@ RunOptions WithPlanApplied(RunOptions options) {
   // The plan alone decides which requests are lost or late, because the operator's are among them.
   options.clients.lost_ppm = options.clients.late_ppm = 0;
   if (plan.transfer != Transfer::kSnapshot) {
-    options.version = std::max(options.version, shard::kMigrationClusterVersion);
+    options.version = std::max(options.version, shard::VersionWith(&shard::Features::migration));
   }
-  if (plan.schema_ms != 0) options.version = std::max(options.version, shard::kIndexClusterVersion);
+  if (plan.schema_ms != 0)
+    options.version = std::max(options.version, shard::VersionWith(&shard::Features::indexes));
   if (plan.lost_percent != 0) {
     // In a live migration, RemoteNetwork loses the requests.
     if (plan.transfer != Transfer::kLive)

@@ -106,7 +106,7 @@ TEST(ProtocolTest, ATransactionBeyondTheWriteLimitIsRefused) {
 
 TEST(ProtocolTest, ACrowdOnFewKeysSeesNeitherConflictsNorUnknownOutcomes) {
   RunOptions options;
-  options.version = shard::kIndexClusterVersion;
+  options.version = shard::VersionWith(&shard::Features::indexes);
   options.duration = Duration::Seconds(1);
   options.think_mean = Duration::Milliseconds(10);
   options.workloads = {{"bank", 24}};

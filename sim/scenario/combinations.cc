@@ -16,7 +16,7 @@ RunOptions WithoutIgnoredOptions(RunOptions options) {
     return loses_writes || spec.name.starts_with("pace") || spec.name == "contention" ||
            spec.name == "turns" || spec.name == "examples";
   });
-  if (options.migration->hold_bytes != 0 || options.version < shard::kOperationsClusterVersion) {
+  if (options.migration->hold_bytes != 0 || !shard::Features{options.version}.operations) {
     options.backup_keep = Duration();
   }
   options.drill = Drill::kNone;
@@ -25,7 +25,7 @@ RunOptions WithoutIgnoredOptions(RunOptions options) {
 }
 
 absl::Status CheckCombination(const RunOptions& options) {
-  if (!options.users || options.version >= shard::kHistoryClusterVersion) return absl::OkStatus();
+  if (!options.users || shard::Features{options.version}.histories) return absl::OkStatus();
   return absl::InvalidArgumentError("users need version 6 or later");
 }
 

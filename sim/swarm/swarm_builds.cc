@@ -36,7 +36,7 @@ void DrawBuildsInUpgrade(Random& rng, RunOptions* options) {
   DrawTinyBuildParts(rng, options);
   options->knobs.count_step_entries = static_cast<uint32_t>(rng.Between(1, 4));
   DrawQuickUpgrade(rng, options);
-  options->version = shard::kSortedBuildsClusterVersion - 1;
+  options->version = shard::VersionWith(&shard::Features::sorted_builds) - 1;
 }
 
 }  // namespace graphdb::sim

@@ -118,7 +118,7 @@ void FitPlanToRun(RunOptions* options) {
 
 // The old database stays at this version.
 void BeginBeforeRuns(Random& rng, RunOptions* options) {
-  options->version = shard::kRunsClusterVersion - 1;
+  options->version = shard::VersionWith(&shard::Features::sorted_runs) - 1;
   options->supervisor_delay = Milliseconds(rng, 50, 200);
   FitPlanToRun(options);
   options->knobs.sends_runs = true;

@@ -74,8 +74,8 @@ void DrawQuickUpgrade(Random& rng, RunOptions* options) {
   const Draw draw{*options, no_victims, rng, &options->plan};
   options->supervisor_delay = Milliseconds(rng, 50, 200);
   // Every upgrade raises the version by one, and the later versions change the most.
-  const int64_t oldest =
-      rng.Chance(1, 3) ? shard::kFirstClusterVersion : shard::kTemporalClusterVersion;
+  const int64_t oldest = rng.Chance(1, 3) ? shard::kFirstClusterVersion
+                                          : shard::VersionWith(&shard::Features::temporal_values);
   options->version = static_cast<uint32_t>(rng.Between(oldest, shard::kNewestClusterVersion));
   Duration at;
   for (const NodeId node : DrawOrder(draw)) {

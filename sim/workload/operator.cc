@@ -168,7 +168,7 @@ void OperatorWorkload::Judge(uint32_t client, const OpOutcome& outcome) {
 
 void OperatorWorkload::JudgeStatus(uint32_t client, const v1::ClusterStatus& status) {
   // Nodes that are being drained are listed but not counted.
-  const bool may_drain = status.cluster_version() >= shard::kMembershipClusterVersion;
+  const bool may_drain = shard::FeaturesOf(status).membership;
   const auto counted = static_cast<int>(status.configured());
   bool sound = status.nodes_size() == counted || (may_drain && status.nodes_size() > counted);
   for (const v1::NodeStatus& node : status.nodes()) {

@@ -165,8 +165,10 @@ DecisionView DecisionOf(ShardId group, const raft::Entry& entry) {
       decision.founded_bound = Timestamp(meta.raise_allocators().timestamp() + 1);
     }
     decision.version = meta.cluster_version().version();
-    if (meta.found().has_indexes()) decision.version = shard::kIndexClusterVersion;
-    if (meta.found().has_topology()) decision.version = shard::kMembershipClusterVersion;
+    if (meta.found().has_indexes())
+      decision.version = shard::VersionWith(&shard::Features::indexes);
+    if (meta.found().has_topology())
+      decision.version = shard::VersionWith(&shard::Features::membership);
     decision.version = std::max(decision.version, meta.found().cluster_version());
     decision.founds = meta.has_found();
     for (const v1::MetaMember& member : meta.found().members()) {

@@ -186,7 +186,7 @@ absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
 Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp at,
                                      std::string cause) {
   std::vector<control::HoldView> holds;
-  if (context.router.ClusterVersion() >= shard::kMigrationClusterVersion) {
+  if (context.router.features().migration) {
     absl::StatusOr<std::vector<control::HoldView>> listed = co_await ListHolds(context);
     if (!listed.ok()) {
       co_return absl::StrCat("the file is complete, but it may have no hold, and then it cannot ",

@@ -100,7 +100,7 @@ class KeyCarrier {
 Task<absl::StatusOr<std::set<uint64_t>>> UpdateUniqueKeys(const control::Context& context,
                                                           v1::CopyState copy) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
-  if (meta.cluster_version() < shard::kDeltaClusterVersion || meta.schema().key_sets().empty()) {
+  if (!shard::FeaturesOf(meta).delta_counts || meta.schema().key_sets().empty()) {
     co_return std::set<uint64_t>();
   }
   if (context.router.map().empty()) {
@@ -113,7 +113,7 @@ Task<absl::StatusOr<std::set<uint64_t>>> UpdateUniqueKeys(const control::Context
   for (const v1::KeySet& set : meta.schema().key_sets()) {
     // A shard that still vouches has listed every node of the import.
     const auto vouches = [&set](const v1::ShardControlReply& shard) {
-      return shard.cluster_version() >= shard::kDeltaClusterVersion &&
+      return shard::FeaturesOf(shard).delta_counts &&
              absl::c_linear_search(shard.key_generations(), set.generation());
     };
     if (!set.retired() && set.complete_from() != 0 && absl::c_all_of(shards, vouches)) {

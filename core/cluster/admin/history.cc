@@ -17,7 +17,7 @@ Task<absl::StatusOr<graph::History>> BeginHistory(const control::Context& contex
   graph::History next;
   next.parent = HistoryOf(meta).id;
   GRAPHDB_CO_ASSIGN_OR_RETURN(next.forked_at, co_await context.router.GetTimestamp());
-  if (meta.cluster_version() < shard::kHistoryClusterVersion) co_return next;
+  if (!shard::FeaturesOf(meta).histories) co_return next;
   Random random = context.env.random.Stream("cluster.history", next.forked_at.value());
   const uint64_t high = random.Next();
   v1::MetaRequest request;

@@ -61,7 +61,7 @@ Task<absl::StatusOr<v1::HoldList>> Take(const control::Context& context, Timesta
   info->set_timestamp(timestamp.value());
   info->set_copied(now.copied);
   // The router learns the version with each timestamp, so it is ahead of a lagging meta replica.
-  if (context.router.ClusterVersion() < shard::kMigrationClusterVersion) co_return list;
+  if (!context.router.features().migration) co_return list;
   GRAPHDB_CO_ASSIGN_OR_RETURN(*info->mutable_migration_id(),
                               co_await ConfirmRole(context, now.copied));
   const std::shared_ptr<control::Hold> hold = control::Hold::ForReader(context, now.copied);

@@ -95,11 +95,11 @@ absl::StatusOr<ImportPlan> PlanWithIndexes(const control::Context& context,
     GRAPHDB_RETURN_IF_ERROR(CheckRowConstraints(meta.schema(), file.indexes()));
     return ImportPlan::kReplace;
   }
-  if (!file.source_history().empty() && meta.cluster_version() < shard::kHistoryClusterVersion) {
+  if (!file.source_history().empty() && !shard::FeaturesOf(meta).histories) {
     return control::Refuse(
         control::VersionRefusal(context,
                                 "the file comes from a recovered cluster, and importing it needs",
-                                shard::kHistoryClusterVersion)
+                                shard::VersionWith(&shard::Features::histories))
             .message());
   }
   GRAPHDB_ASSIGN_OR_RETURN(const ImportPlan plan, PlanImport(copy, target, file));
@@ -119,8 +119,8 @@ State Block(control::JobRef job, v1::CopyState copy, absl::Status* refusal) {
                               co_await InspectTarget(job, copy, replies, file));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await job->context.MetaState());
   // Rows have been refused below that version.
-  const bool takes_runs = job->context.options.tuning.sends_runs &&
-                          meta.cluster_version() >= shard::kSortedImportClusterVersion;
+  const bool takes_runs =
+      job->context.options.tuning.sends_runs && shard::FeaturesOf(meta).sorted_imports;
   if (!takes_runs && !IsOfRows(file)) file.clear_can_sort();
   absl::StatusOr<ImportPlan> plan = PlanWithIndexes(job->context, copy, target, file, meta);
   if (plan.ok() && *plan != ImportPlan::kNothing && !IsOfRows(file)) {
@@ -219,11 +219,11 @@ Progress Begin(control::JobRef job) {
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
   if (file.can_sort() && context.options.tuning.sends_runs && meta.copy().revision() == 0) {
-    const uint32_t wanted =
-        file.yields() ? shard::kYieldingLoadClusterVersion : shard::kSortedImportClusterVersion;
+    const uint32_t wanted = file.yields() ? shard::VersionWith(&shard::Features::yielding_loads)
+                                          : shard::VersionWith(&shard::Features::sorted_imports);
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await control::AwaitRisingVersion(context, wanted));
   }
-  const bool yields = file.yields() && meta.cluster_version() >= shard::kYieldingLoadClusterVersion;
+  const bool yields = file.yields() && shard::FeaturesOf(meta).yielding_loads;
   v1::CopyState copy = meta.copy();
   bool took_over = false;
   absl::Status refusal;

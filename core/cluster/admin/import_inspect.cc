@@ -39,7 +39,8 @@ Task<absl::StatusOr<TargetFacts>> InspectTarget(control::JobRef job, v1::CopySta
 
 Task<absl::StatusOr<v1::LoadTarget>> DescribeLoadTarget(control::JobRef job) {
   GRAPHDB_CO_RETURN_IF_ERROR(
-      (co_await control::AwaitRisingVersion(job->context, shard::kSortedImportClusterVersion))
+      (co_await control::AwaitRisingVersion(job->context,
+                                            shard::VersionWith(&shard::Features::sorted_imports)))
           .status());
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(control::ControlReplies replies,

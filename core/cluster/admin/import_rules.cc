@@ -69,8 +69,9 @@ bool IsUnfinishedFile(const v1::CopyState& copy, const v1::ImportBegin& file) {
 
 std::string ObstacleToRows(uint32_t cluster_version, const v1::CopyState& copy,
                            const TargetFacts& target) {
-  if (cluster_version < shard::kSortedImportClusterVersion) {
-    return absl::StrCat("the cluster is below version ", shard::kSortedImportClusterVersion);
+  if (!shard::Features{cluster_version}.sorted_imports) {
+    return absl::StrCat("the cluster is below version ",
+                        shard::VersionWith(&shard::Features::sorted_imports));
   }
   if (control::IsPartial(copy)) return kOtherImportObstacle;
   if (target.migrates) return "the database is part of a live migration";

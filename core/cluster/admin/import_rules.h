@@ -47,7 +47,7 @@ absl::StatusOr<ImportPlan> PlanImport(const v1::CopyState& copy, const TargetFac
                                       const v1::ImportBegin& file);
 
 // The state in which the shards begin to copy. `plan` is kExtend or kReplace. `file.can_sort` must
-// be false below kSortedImportClusterVersion.
+// be false below cluster version 10.
 v1::CopyState Accept(v1::CopyState copy, ImportPlan plan, const TargetFacts& target,
                      const v1::ImportBegin& file);
 

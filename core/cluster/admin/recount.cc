@@ -76,9 +76,10 @@ absl::StatusOr<std::vector<v1::Miscount>> SharedMiscounts(const v1::Stats& scans
 
 Task<absl::StatusOr<std::vector<v1::Miscount>>> Recount(control::JobRef job, bool apply) {
   const control::Context& context = job->context;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta,
-                              co_await control::AwaitClusterVersion(
-                                  context, "a recount needs", shard::kIntegrityClusterVersion));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      const v1::MetaStateView meta,
+      co_await control::AwaitClusterVersion(context, "a recount needs",
+                                            shard::VersionWith(&shard::Features::integrity)));
   ScanScope scope;
   scope.all_replicas = scope.structure = scope.recount = true;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Stats scans, co_await ScanReplicas(job, scope));

@@ -132,7 +132,7 @@ Task<NodeId> LeaderOf(const control::Context& context, ShardId shard) {
 // Unset if the shard has no counts for the timestamp.
 Task<std::optional<v1::ShardStats>> MaintainedCounts(const control::Context& context, ShardId shard,
                                                      Timestamp ts) {
-  if (context.router.ClusterVersion() < shard::kIndexClusterVersion) co_return std::nullopt;
+  if (!context.router.features().indexes) co_return std::nullopt;
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(ts.value());
   request.mutable_read()->add_counts();

@@ -24,7 +24,7 @@ namespace {
 constexpr Duration kAskHeardNodeFor = Duration::Milliseconds(250);
 
 void AddFences(const control::Context& context, v1::NodeStatus* status) {
-  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) return;
+  if (!shard::FeaturesOf(context.host.Meta()).migration) return;
   for (const uint32_t shard : status->shards_led()) {
     const absl::StatusOr<shard::ShardStateView> state =
         shard::LoadShardState(ShardId(static_cast<uint16_t>(shard)), context.env.kv);

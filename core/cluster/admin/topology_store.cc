@@ -23,7 +23,7 @@ Task<absl::StatusOr<v1::MetaStateView>> MetaWithTopology(const control::Context&
       if (shard::HasTopology(meta))
         co_return absl::UnavailableError("the cluster is still forming");
       co_return control::VersionRefusal(context, "this command needs",
-                                        shard::kMembershipClusterVersion);
+                                        shard::VersionWith(&shard::Features::membership));
     }
     co_await context.router.Sleep(kPause);
   }

@@ -168,7 +168,7 @@ Ending JudgeEnding(const v1::MetaStateView& meta, const ControlReplies& shards) 
   }
   if (AwaitsFirstFull(state)) ending.notes.push_back(MakeNote(Note::BEGINS_LATE, history, begin));
   // Under earlier cluster versions, every switch takes the hold away.
-  ending.is_gap = !ending.at_switch || meta.cluster_version() >= shard::kBackupSwitchClusterVersion;
+  ending.is_gap = !ending.at_switch || shard::FeaturesOf(meta).backup_switch;
   return ending;
 }
 

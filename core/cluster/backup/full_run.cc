@@ -212,7 +212,7 @@ Task<absl::Status> FullRun::EndPart() {
   progress_.full_bytes = writer_.stored_bytes();
   progress_.hashed_full = run_.full().moment().timestamp();
   progress_.full_hashes = writer_.hashes();
-  if (context_.router.ClusterVersion() < shard::kResumedBackupClusterVersion ||
+  if (!context_.router.features().resumed_backups ||
       GRAPHDB_MUTANT("rule-B10.records-checkpoint")) {
     co_return absl::OkStatus();
   }

@@ -116,7 +116,7 @@ Task<absl::StatusOr<v1::MetaStateView>> BeginFirstFull(const Context& context,
 // Whether a switch has ended the chain. Its database may be the primary again by now, but a new
 // snapshot would then belong to a later chain.
 Task<absl::StatusOr<bool>> HasChainEnded(const Context& context, v1::MetaStateView meta) {
-  if (meta.cluster_version() < shard::kBackupSwitchClusterVersion) co_return false;
+  if (!shard::FeaturesOf(meta).backup_switch) co_return false;
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
                               co_await control::ControlAll(context, nothing));

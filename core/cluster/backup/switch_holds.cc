@@ -149,7 +149,7 @@ Task<absl::Status> MaintainSwitchHolds(const Context& context, v1::MetaStateView
 }
 
 Task<absl::Status> ReleaseSwitchHolds(const Context& context, v1::MetaStateView meta) {
-  if (meta.cluster_version() < shard::kBackupSwitchClusterVersion) co_return absl::OkStatus();
+  if (!shard::FeaturesOf(meta).backup_switch) co_return absl::OkStatus();
   const v1::ShardControl nothing;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies shards,
                               co_await control::ControlAll(context, nothing));

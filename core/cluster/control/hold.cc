@@ -143,7 +143,7 @@ Task<absl::Status> Hold::Take(Timestamp timestamp) {
 }
 
 void Hold::TakeIfSlow(Timestamp timestamp) {
-  if (context_.router.ClusterVersion() < shard::kMigrationClusterVersion) return;
+  if (!context_.router.features().migration) return;
   timer_ = context_.env.scheduler.After(SlowAfter(context_), "admin.hold",
                                         [weak = weak_from_this(), timestamp] {
                                           const std::shared_ptr<Hold> self = weak.lock();

@@ -62,7 +62,7 @@ std::vector<graph::UserRecord> UsersOf(const v1::MetaStateView& meta) {
 Task<absl::StatusOr<v1::MetaStateView>> AwaitOperationsVersion(const Context& context,
                                                                const char* feature) {
   return AwaitClusterVersion(context, absl::StrCat(feature, " needs"),
-                             shard::kOperationsClusterVersion);
+                             shard::VersionWith(&shard::Features::operations));
 }
 
 Task<absl::StatusOr<v1::FoundMarks>> FindMarks(const Context& context, v1::FindMarks request) {
@@ -78,7 +78,7 @@ Task<absl::StatusOr<Timestamp>> ResolveMoment(const Context& context, NamedMomen
   if (context.options.history.retention == Duration()) {
     co_return absl::FailedPreconditionError("the past is not kept, because history.retention is 0");
   }
-  if (context.router.ClusterVersion() < shard::kOperationsClusterVersion) {
+  if (!context.router.features().operations) {
     const auto meta = co_await AwaitOperationsVersion(context, "reading the past");
     GRAPHDB_CO_RETURN_IF_ERROR(meta.status());
   }

@@ -83,8 +83,7 @@ Completion<absl::Status> BeginRunEntry(const Context& context, ShardId shard,
 }  // namespace
 
 bool TakesRuns(const Context& context) {
-  return context.options.tuning.sends_runs &&
-         context.host.Meta().cluster_version() >= shard::kRunsClusterVersion;
+  return context.options.tuning.sends_runs && shard::FeaturesOf(context.host.Meta()).sorted_runs;
 }
 
 RunSender::RunSender(const Context& context, v1::RunOwner owner)

@@ -10,16 +10,18 @@
 namespace graphdb::cluster::schema {
 
 uint32_t VersionFor(const std::vector<graph::IndexDefinition>& definitions) {
-  if (graph::HasLaterAnalyzer(definitions)) return shard::kAnalyzersClusterVersion;
-  return graph::AreBasic(definitions) ? shard::kIndexClusterVersion
-                                      : shard::kIndexKindsClusterVersion;
+  if (graph::HasLaterAnalyzer(definitions))
+    return shard::VersionWith(&shard::Features::later_analyzers);
+  return graph::AreBasic(definitions) ? shard::VersionWith(&shard::Features::indexes)
+                                      : shard::VersionWith(&shard::Features::index_kinds);
 }
 
 Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context& context,
                                                           uint32_t needed) {
   const char* subject = "these kinds of indexes and constraints need";
-  if (needed == shard::kIndexClusterVersion) subject = "indexes and constraints need";
-  if (needed == shard::kAnalyzersClusterVersion)
+  if (needed == shard::VersionWith(&shard::Features::indexes))
+    subject = "indexes and constraints need";
+  if (needed == shard::VersionWith(&shard::Features::later_analyzers))
     subject = "a full-text index with analyzer version 2 needs";
   return control::AwaitClusterVersion(context, subject, needed);
 }
@@ -32,9 +34,9 @@ Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit ed
     next = Successor(meta.schema());
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
     if (!changed) co_return meta.schema();
-    if (meta.cluster_version() < shard::kIndexClusterVersion) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(meta,
-                                  co_await AwaitIndexVersion(context, shard::kIndexClusterVersion));
+    if (!shard::FeaturesOf(meta).indexes) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          meta, co_await AwaitIndexVersion(context, shard::VersionWith(&shard::Features::indexes)));
       continue;
     }
     std::sort(next.mutable_indexes()->begin(), next.mutable_indexes()->end(),

@@ -19,7 +19,8 @@ constexpr Duration kLateBy = Duration::Milliseconds(15);
 constexpr Duration kSettlePauseFirst = Duration::Milliseconds(2);
 
 absl::Status OldVersionError(const Context& context) {
-  return VersionRefusal(context, "this command needs", shard::kMigrationClusterVersion);
+  return VersionRefusal(context, "this command needs",
+                        shard::VersionWith(&shard::Features::migration));
 }
 
 Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, ShardId shard,
@@ -35,7 +36,7 @@ Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, S
     // A leader of the last release takes the request for an empty one.
     const bool old = response.ok() && (response->status() == v1::SHARD_OLD_VERSION ||
                                        response->status() == v1::SHARD_INVALID);
-    const bool switched = context.host.Meta().cluster_version() >= shard::kMigrationClusterVersion;
+    const bool switched = shard::FeaturesOf(context.host.Meta()).migration;
     if (old && !switched && waited >= kVersionArrivesWithin) co_return OldVersionError(context);
     if (waited >= kTryFor) {
       const absl::string_view why =
@@ -49,7 +50,7 @@ Task<absl::StatusOr<v1::ShardControlReply>> ControlOne(const Context& context, S
 }  // namespace
 
 Task<absl::StatusOr<ControlReplies>> Control(const Context& context, ShardControls controls) {
-  if (context.options.newest_version < shard::kMigrationClusterVersion)
+  if (!shard::Features{context.options.newest_version}.migration)
     co_return OldVersionError(context);
   using Reply = absl::StatusOr<v1::ShardControlReply>;
   std::vector<Completion<Reply>> pending(controls.size());

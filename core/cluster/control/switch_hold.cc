@@ -26,7 +26,7 @@ std::string NameOfBackup(const v1::MetaStateView& meta) {
 
 void AddSwitchHold(const Context& context, const v1::MetaStateView& meta, Timestamp copied_through,
                    v1::SetLiveRole* set) {
-  if (!meta.backup().running() || meta.cluster_version() < shard::kBackupSwitchClusterVersion) {
+  if (!meta.backup().running() || !shard::FeaturesOf(meta).backup_switch) {
     return;
   }
   set->mutable_backup_hold()->set_duration_ms(kSwitchHoldMs);

@@ -136,7 +136,7 @@ Task<MetaOr> EnsureHold(const Context& context, v1::MetaStateView meta,
   }
   GRAPHDB_CO_RETURN_IF_ERROR(hold.status());
   // The side that was lost may have given out cursors of this history after commits of its own.
-  const bool forked = meta.cluster_version() >= shard::kIntegrityClusterVersion &&
+  const bool forked = shard::FeaturesOf(meta).integrity &&
                       shards->front().live().role().epoch() >= shard::kAbandonedEpochStep;
   const std::string cursor_history = forked ? hold->id() : std::string();
   co_return co_await control::RecordFeedHold(context, meta, *hold, cursor_history);

@@ -73,8 +73,8 @@ std::optional<v1::FeedLoss> FeedLossOf(const FeedView& primary, const FeedView& 
 }
 
 void FeedFollower::BeforePull() {
-  follower_was_current_ = follower_.state.has_value() &&
-                          follower_.state->cluster_version() >= shard::kIntegrityClusterVersion;
+  follower_was_current_ =
+      follower_.state.has_value() && shard::FeaturesOf(*follower_.state).integrity;
 }
 
 bool FeedFollower::IsFollowed() const {

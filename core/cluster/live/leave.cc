@@ -83,7 +83,7 @@ Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, Control
   *control.mutable_live_role()->mutable_role() = std::move(role);
   v1::SetLiveRole& set = *control.mutable_live_role();
   set.set_serves_from(above.value());
-  if (highest != 0 && context.router.ClusterVersion() >= shard::kBackupSwitchClusterVersion) {
+  if (highest != 0 && context.router.features().backup_switch) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
     set.mutable_last_switch()->set_unix_ms(context.env.clock.WallUnixMilliseconds());
     control::AddSwitchHold(context, meta, Timestamp(highest), &set);

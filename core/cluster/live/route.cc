@@ -39,7 +39,7 @@ v1::MigrationRoute RouteOf(const control::Context& context,
 
 v1::MigrationRoute OwnRole(const control::Context& context) {
   std::vector<v1::LiveRole> roles;
-  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
+  if (!shard::FeaturesOf(context.host.Meta()).migration) {
     return RouteOf(context, roles);
   }
   for (uint16_t number = 0; number < context.options.num_shards; ++number) {

@@ -95,7 +95,7 @@ Task<absl::StatusOr<Timestamp>> EnsureRaised(const Context& context, uint64_t ti
 Task<absl::Status> PrepareToServe(const Context& context, const v1::AssignRole& assign,
                                   v1::SetLiveRole* set) {
   using Meta = absl::StatusOr<v1::MetaStateView>;
-  const bool carries_backup = context.router.ClusterVersion() >= shard::kBackupSwitchClusterVersion;
+  const bool carries_backup = context.router.features().backup_switch;
   Completion<Meta> read;
   if (carries_backup) {
     Spawn(context.MetaState(), [read](Meta meta) mutable { read.Resolve(std::move(meta)); });
@@ -301,9 +301,10 @@ Task<absl::StatusOr<Timestamp>> RaiseAllocators(const Context& context, uint64_t
   if (timestamp_bound > kTimestampMax || id_bound > storage::kCounterMax + 1) {
     co_return absl::InvalidArgumentError("a bound is beyond the range of timestamps or ids");
   }
-  if (context.host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
+  if (!shard::FeaturesOf(context.host.Meta()).migration) {
     co_return absl::UnavailableError(
-        control::VersionRefusal(context, "a live migration needs", shard::kMigrationClusterVersion)
+        control::VersionRefusal(context, "a live migration needs",
+                                shard::VersionWith(&shard::Features::migration))
             .message());
   }
   v1::MetaRequest request;

@@ -50,9 +50,9 @@ v1::SideReply FeedReply(const control::Context& context, const FeedFacts& facts)
   v1::SideReply reply = Summarize(context, facts.shards);
   v1::SideFeed& feed = *reply.mutable_feed();
   if (std::min(reply.state().cluster_version(), facts.meta.cluster_version()) <
-      shard::kIntegrityClusterVersion) {
-    feed.set_obstacle(
-        absl::StrCat("has not switched to cluster version ", shard::kIntegrityClusterVersion));
+      shard::VersionWith(&shard::Features::integrity)) {
+    feed.set_obstacle(absl::StrCat("has not switched to cluster version ",
+                                   shard::VersionWith(&shard::Features::integrity)));
   } else if (context.options.history.changes_retention == Duration()) {
     feed.set_obstacle("has history.changes_retention set to 0");
   }

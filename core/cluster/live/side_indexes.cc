@@ -70,7 +70,7 @@ void DescribeIndexes(const Context& context, const ControlReplies& shards, v1::S
   const auto newest = std::max_element(shards.begin(), shards.end(), [](auto& a, auto& b) {
     return a.schema().revision() < b.schema().revision();
   });
-  const bool capable = context.host.Meta().cluster_version() >= shard::kIndexClusterVersion;
+  const bool capable = shard::FeaturesOf(context.host.Meta()).indexes;
   if (newest == shards.end() || (!capable && newest->schema().revision() == 0)) return;
   DescribeIndexes(newest->schema(), state);
   state->set_indexes_uniform(shards.size() == context.options.num_shards);
@@ -106,7 +106,7 @@ SideResult AdoptIndexes(const Context& context, v1::AdoptIndexes adopt) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(
         const v1::SideReply reply,
         co_await DescribeInRole(context, v1::LIVE_FOLLOWER, adopt.stream()));
-    if (reply.refused() || meta.cluster_version() < shard::kIndexClusterVersion) co_return reply;
+    if (reply.refused() || !shard::FeaturesOf(meta).indexes) co_return reply;
     const uint32_t needed = schema::VersionFor(schema::FromProto(adopt.indexes()));
     if (meta.cluster_version() < needed) {
       co_return absl::InvalidArgumentError(
@@ -162,7 +162,7 @@ Task<absl::Status> RetireVoidKeySets(const Context& context, control::ControlRep
 Task<absl::Status> RevalidateConstraints(const Context& context, v1::LiveRole role) {
   if (GRAPHDB_MUTANT("rule-M7.leaving-revalidates")) co_return absl::OkStatus();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
-  if (meta.cluster_version() < shard::kIndexClusterVersion) co_return absl::OkStatus();
+  if (!shard::FeaturesOf(meta).indexes) co_return absl::OkStatus();
   // No stream has this number. The new revision also defeats a late AdoptIndexes.
   role.set_stream(role.epoch());
   const v1::SchemaOrigin left = OriginOf(role, 0);

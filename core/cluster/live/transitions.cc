@@ -58,11 +58,11 @@ Changed PauseOrResume(Order order, v1::LiveState* state) {
 // It may precede `start`, so that the backfill is limited from its first page.
 Changed Throttle(Order order, v1::LiveState* state) {
   if (state->phase() == v1::MIGRATION_FINALIZED) return CheckActive(*state);
-  if (order.driver.context().host.Meta().cluster_version() < shard::kMigrationClusterVersion) {
-    return absl::UnavailableError(control::VersionRefusal(order.driver.context(),
-                                                          "a live migration needs",
-                                                          shard::kMigrationClusterVersion)
-                                      .message());
+  if (!shard::FeaturesOf(order.driver.context().host.Meta()).migration) {
+    return absl::UnavailableError(
+        control::VersionRefusal(order.driver.context(), "a live migration needs",
+                                shard::VersionWith(&shard::Features::migration))
+            .message());
   }
   const uint64_t rate = order.request.throttle();
   if (state->throttle() == rate) return false;

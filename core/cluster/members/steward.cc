@@ -63,7 +63,7 @@ void Steward::Dismiss(NodeId node, StoreId store) {
 
 void Steward::Tick() {
   const v1::MetaStateView& meta = groups_.meta();
-  if (!groups_.LeadsMeta() || meta.cluster_version() < shard::kMembershipClusterVersion) return;
+  if (!groups_.LeadsMeta() || !shard::FeaturesOf(meta).membership) return;
   if (!HasTopology(meta)) {
     v1::MetaCommand command;
     *command.mutable_put_topology()->mutable_topology() = FirstTopology(options_, 0);
@@ -92,7 +92,7 @@ void Steward::Repair() {
 void Steward::ChangeZone(NodeId node, StoreId store, const std::string& zone) {
   const v1::MetaStateView& meta = groups_.meta();
   const v1::MetaMember* const member = shard::FindMember(meta, node);
-  if (meta.cluster_version() < shard::kOperationsClusterVersion || member == nullptr ||
+  if (!shard::FeaturesOf(meta).operations || member == nullptr ||
       member->store_id() != store.value()) {
     return;
   }

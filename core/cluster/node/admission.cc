@@ -17,7 +17,7 @@ Admission::Admission(const NodeOptions& options, env::Env& env, PeerLink& link,
     : options_(options), env_(env), link_(link), identity_(identity), host_(host) {}
 
 void Admission::Start() {
-  if (options_.peers.size() > 1 || options_.newest_version >= shard::kMembershipClusterVersion) {
+  if (options_.peers.size() > 1 || shard::Features{options_.newest_version}.membership) {
     Greet();
   }
 }

@@ -254,7 +254,7 @@ void Bootstrap::OnAdmit(NodeId from, const v1::Admit& admit) {
                          identity_.cluster_id == admit.cluster_id() &&
                          identity_.record.cluster_key().empty();
   if (identity_.state != Identity::State::kAlone && !lacks_key) return;
-  if (has_record && options_.newest_version < shard::kMembershipClusterVersion) return;
+  if (has_record && !shard::Features{options_.newest_version}.membership) return;
   // Joining would replace the restored data. A leader of an older version does not know that.
   if (Introduction().restored()) return;
   // It may have been sent to the store that was lost: this one is no member.

@@ -153,7 +153,7 @@ Task<absl::Status> FillAllShards(const shard::RestoredData& data, uint32_t num_s
 }  // namespace
 
 Task<absl::Status> AdoptRestoredData(const NodeOptions& options, env::Env& env) {
-  if (options.newest_version < shard::kDeltaClusterVersion) co_return absl::OkStatus();
+  if (!shard::Features{options.newest_version}.delta_counts) co_return absl::OkStatus();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto marker, storage::ReadRestoreMarker(env.kv));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto data, shard::ReadRestoredData(env.kv));
   if (!data.has_value()) co_return absl::OkStatus();

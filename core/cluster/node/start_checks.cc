@@ -34,7 +34,8 @@ absl::Status CheckIdentity(const NodeOptions& options, const Identity& identity)
   if (identity.record.outdated()) return absl::DataLossError(OutdatedText(identity.node));
   if (!identity.record.cluster_key().empty()) {
     return shard::CheckClusterVersion("the cluster of raft.data_dir",
-                                      shard::kMembershipClusterVersion, options.newest_version);
+                                      shard::VersionWith(&shard::Features::membership),
+                                      options.newest_version);
   }
   const std::string peers = PeersText(options);
   // A node without peers has nobody to agree with, so its address may change.

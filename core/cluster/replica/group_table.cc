@@ -211,9 +211,8 @@ void GroupTable::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   const SnapshotTurns::Verdict verdict = turns_.Judge(from, piece, env_.clock.Monotonic());
   if (verdict == SnapshotTurns::Verdict::kDecline) return host->DeclineSnapshot(from, piece);
   // A member may still go back to a program that cannot finish the install of a compressed file.
-  const bool compresses =
-      options_.newest_version >= shard::kDeltaClusterVersion &&
-      (identity_.starts == 1 || meta().cluster_version() >= shard::kDeltaClusterVersion);
+  const bool compresses = shard::Features{options_.newest_version}.delta_counts &&
+                          (identity_.starts == 1 || shard::FeaturesOf(meta()).delta_counts);
   if (verdict == SnapshotTurns::Verdict::kTake) host->OnSnapshotPiece(from, piece, compresses);
 }
 

@@ -32,9 +32,7 @@ bool MarkRecorder::IsWanted() const {
          meta_.feed().has_hold();
 }
 
-bool MarkRecorder::stores() const {
-  return IsWanted() && meta_.cluster_version() >= shard::kOperationsClusterVersion;
-}
+bool MarkRecorder::stores() const { return IsWanted() && shard::FeaturesOf(meta_).operations; }
 
 bool MarkRecorder::KeepsVersions() const {
   return options_.history.retention >
@@ -66,8 +64,7 @@ std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
   ForgetStored();
   // Otherwise the shards would keep their versions for good after the retention was set to 0.
   const bool frees_versions = leads && meta_.past().keeps_versions() && !KeepsVersions();
-  if (meta_.cluster_version() < shard::kOperationsClusterVersion ||
-      (unsaved_.empty() && !frees_versions)) {
+  if (!shard::FeaturesOf(meta_).operations || (unsaved_.empty() && !frees_versions)) {
     return std::nullopt;
   }
   // A former leader sends its marks at once, because those of its successor would hide them.

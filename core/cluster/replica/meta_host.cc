@@ -125,35 +125,37 @@ void MetaHost::ProposeFounding() {
   found->set_peers(identity_.peers);
   found->set_oracle_bound(founding.oracle_bound);
   found->set_id_bound(founding.id_bound);
-  if (founding.restored && options_.newest_version >= shard::kMigrationClusterVersion) {
+  if (founding.restored && shard::Features{options_.newest_version}.migration) {
     found->mutable_copy()->set_source(founding.source_cluster);
     found->mutable_copy()->set_through(founding.source_through.value());
   }
-  if (founding.without_garbage && options_.newest_version >= shard::kGarbageQueueClusterVersion) {
+  if (founding.without_garbage && shard::Features{options_.newest_version}.garbage_queue) {
     found->mutable_copy()->set_without_garbage(true);
   }
   if (!founding.indexes.empty()) {
     *found->mutable_indexes() = graph::ToProto(founding.indexes);
     *found->mutable_copy()->mutable_indexes() = found->indexes();
   }
-  if (founding.restored && options_.newest_version >= shard::kHistoryClusterVersion) {
+  if (founding.restored && shard::Features{options_.newest_version}.histories) {
     AddOrigin(founding, found);
   }
   *found->add_members() = MemberOf(options_, options_.self, identity_.store);
-  if (options_.newest_version >= shard::kMembershipClusterVersion) {
+  if (shard::Features{options_.newest_version}.membership) {
     *found->mutable_topology() = FirstTopology(options_, options_.replication_factor);
     found->set_cluster_key(env_.random.Secret(kClusterKeyBytes));
     found->mutable_members(0)->set_has_key(true);  // it is in this node's log
   }
-  if (options_.newest_version >= shard::kTemporalClusterVersion) {
-    found->set_cluster_version(std::min(options_.newest_version, shard::kHistoryClusterVersion));
+  if (shard::Features{options_.newest_version}.temporal_values) {
+    found->set_cluster_version(
+        std::min(options_.newest_version, shard::VersionWith(&shard::Features::histories)));
   }
   // A program that would misread the restored definitions must not join.
-  if (!view_.schema().key_sets().empty()) found->set_cluster_version(shard::kKeysClusterVersion);
+  if (!view_.schema().key_sets().empty())
+    found->set_cluster_version(shard::VersionWith(&shard::Features::unique_keys));
   if (!graph::AreBasic(founding.indexes))
-    found->set_cluster_version(shard::kIndexKindsClusterVersion);
+    found->set_cluster_version(shard::VersionWith(&shard::Features::index_kinds));
   if (graph::HasLaterAnalyzer(founding.indexes))
-    found->set_cluster_version(shard::kAnalyzersClusterVersion);
+    found->set_cluster_version(shard::VersionWith(&shard::Features::later_analyzers));
   Propose(std::move(command));
 }
 

@@ -78,7 +78,8 @@ class RunFollower final : StandingEnv, NotedMachine {
     command.mutable_adopt()->set_epoch(1);
     command.mutable_adopt()->add_slots()->set_last(kSlotCount - 1);
     Run(command);
-    for (uint32_t version = 2; version <= shard::kRunsClusterVersion; ++version) {
+    for (uint32_t version = 2; version <= shard::VersionWith(&shard::Features::sorted_runs);
+         ++version) {
       command.mutable_cluster_version()->set_version(version);
       Run(command);
     }

@@ -21,7 +21,7 @@ constexpr Threshold kFirstStepVersions{"build-first-versions", 500};
 
 // Null unless the shard builds an index and can do so in parts.
 const v1::ShardIndex* IndexInParts(const shard::ShardStateView& state) {
-  if (state.cluster_version < shard::kSortedBuildsClusterVersion || !state.indexes.has_value()) {
+  if (!shard::FeaturesOf(state).sorted_builds || !state.indexes.has_value()) {
     return nullptr;
   }
   return shard::FindUnbuilt(*state.indexes);

@@ -129,7 +129,7 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
   const v1::MetaStateView* const meta = router_.KnownMeta();
   const bool without_garbage = meta != nullptr && meta->copy().without_garbage();
   if (leader_.leading()) Step(txn::shard_event::ClusterVersion{cluster_version, without_garbage});
-  if (leader_.leading() && leader_.state().cluster_version >= shard::kIndexClusterVersion &&
+  if (leader_.leading() && shard::FeaturesOf(leader_.state()).indexes &&
       leader_.state().schema_revision < schema.revision() && !following_schema_) {
     following_schema_ = true;
     v1::ShardRequest request;

@@ -85,7 +85,7 @@ Task<absl::StatusOr<ScanOutcome>> Validate(const control::Context& context,
                                            const control::ControlReplies& shards,
                                            ScanDriver driver) {
   ScanOutcome outcome;
-  if (meta.cluster_version() < shard::kSortedBuildsClusterVersion || shards.empty()) {
+  if (!shard::FeaturesOf(meta).sorted_builds || shards.empty()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(outcome.breach,
                                 co_await FindAnyBreach(context, index.definition()));
     outcome.finished = true;
@@ -99,8 +99,8 @@ Task<absl::StatusOr<ScanOutcome>> Validate(const control::Context& context,
 // Only the meta leader writes unique keys, so a statement has nothing to ask the shards meanwhile.
 bool IsLeftToMetaLeader(const v1::MetaStateView& meta, const v1::SchemaIndex& index) {
   const v1::KeySet* const keys = txn::FindKeySet(meta.schema(), index.definition());
-  return meta.cluster_version() >= shard::kSortedBuildsClusterVersion &&
-         index.phase() == v1::INDEX_VALIDATING && keys != nullptr && keys->complete_from() == 0;
+  return shard::FeaturesOf(meta).sorted_builds && index.phase() == v1::INDEX_VALIDATING &&
+         keys != nullptr && keys->complete_from() == 0;
 }
 
 void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* next) {
@@ -120,8 +120,8 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
                                          ScanDriver driver) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
-  if (index == nullptr || index->phase() == v1::INDEX_ONLINE ||
-      meta.cluster_version() < shard::kIndexClusterVersion || AwaitsLocalPart(context, name)) {
+  if (index == nullptr || index->phase() == v1::INDEX_ONLINE || !shard::FeaturesOf(meta).indexes ||
+      AwaitsLocalPart(context, name)) {
     co_return meta.schema();
   }
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
@@ -148,7 +148,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
       } else if (graph::IsConstraint(now.definition()) && now.phase() == v1::INDEX_BUILDING) {
         now.set_phase(v1::INDEX_VALIDATING);
         next->set_enforced_since(next->revision());
-        if (meta.cluster_version() >= shard::kKeysClusterVersion) AddKeySets(next);
+        if (shard::FeaturesOf(meta).unique_keys) AddKeySets(next);
       } else {
         now.set_phase(v1::INDEX_ONLINE);
         if (scan.keys.has_value()) {

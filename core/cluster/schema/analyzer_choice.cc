@@ -17,11 +17,11 @@ constexpr Duration kVersionReadEvery = Duration::Milliseconds(50);
 }  // namespace
 
 Task<absl::StatusOr<uint32_t>> NewAnalyzerVersion(const control::Context& context) {
-  if (context.options.newest_version < shard::kAnalyzersClusterVersion) co_return 1u;
+  if (!shard::Features{context.options.newest_version}.later_analyzers) co_return 1u;
   const Instant end = context.env.clock.Monotonic() + kVersionRisesWithin;
   for (;;) {  // ends with the time
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
-    if (meta.cluster_version() >= shard::kAnalyzersClusterVersion) break;
+    if (shard::FeaturesOf(meta).later_analyzers) break;
     if (context.host.holds_version() || context.env.clock.Monotonic() >= end) co_return 1u;
     co_await context.router.Sleep(kVersionReadEvery);
   }

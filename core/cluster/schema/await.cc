@@ -33,7 +33,7 @@ class IndexWatch {
     const bool of_labels = !lookups.empty() && !lookups[0].relationships && Awaits(lookups[0].name);
     if (!pending.empty() || !of_labels) co_return pending;
     control::ControlReplies replies;
-    if (meta.cluster_version() >= shard::kIndexClusterVersion) {
+    if (shard::FeaturesOf(meta).indexes) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
     }
     co_return PercentBuilt(replies, "") < 100 ? lookups[0].name : std::string();

@@ -94,7 +94,7 @@ absl::Status AcceptsWrites(const control::ControlReplies& replies) {
 }
 
 cypher::KeyState KeyStateOf(const v1::MetaStateView& meta, const v1::SchemaIndex& index) {
-  if (meta.cluster_version() < shard::kKeysClusterVersion || index.has_duplicates() ||
+  if (!shard::FeaturesOf(meta).unique_keys || index.has_duplicates() ||
       index.definition().relationships() || !index.definition().unique()) {
     return cypher::KeyState::kUnavailable;
   }
@@ -186,7 +186,7 @@ class Commands final : public cypher::SchemaCommands {
   txn::AsyncOr<std::vector<cypher::IndexInfo>> List() override {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
     control::ControlReplies replies;
-    if (meta.cluster_version() >= shard::kIndexClusterVersion) {
+    if (shard::FeaturesOf(meta).indexes) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context_, meta.schema()));
     }
     std::vector<cypher::IndexInfo> all;
@@ -211,8 +211,9 @@ class Commands final : public cypher::SchemaCommands {
 
  private:
   Task<absl::Status> AwaitLookupVersion() {
-    const absl::StatusOr<v1::MetaStateView> meta = co_await control::AwaitClusterVersion(
-        context_, "dropping or creating a lookup index needs", shard::kLookupClusterVersion);
+    const absl::StatusOr<v1::MetaStateView> meta =
+        co_await control::AwaitClusterVersion(context_, "dropping or creating a lookup index needs",
+                                              shard::VersionWith(&shard::Features::lookup_indexes));
     co_return meta.status();
   }
 

@@ -198,7 +198,7 @@ class Scan {
 
 bool CanScan(const control::ControlReplies& shards) {
   return absl::c_all_of(shards, [](const v1::ShardControlReply& shard) {
-    return shard.cluster_version() >= shard::kSortedBuildsClusterVersion;
+    return shard::FeaturesOf(shard).sorted_builds;
   });
 }
 

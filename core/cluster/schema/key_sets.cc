@@ -141,7 +141,7 @@ Task<absl::Status> Step(const Context& context, v1::Schema schema) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
                               co_await Publish(context, schema));
   const auto is_ready = [](const v1::ShardControlReply& shard) {
-    return shard.cluster_version() >= shard::kKeysClusterVersion;
+    return shard::FeaturesOf(shard).unique_keys;
   };
   if (!absl::c_all_of(shards, is_ready)) co_return absl::UnavailableError("a shard is behind");
   std::set<uint64_t> retired;
@@ -209,7 +209,7 @@ bool HasKeyWork(const v1::MetaStateView& meta) {
     return set.retired() || (set.complete_from() == 0 && online);
   };
   const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
-  return meta.cluster_version() >= shard::kKeysClusterVersion &&
+  return shard::FeaturesOf(meta).unique_keys &&
          (absl::c_any_of(schema.key_sets(), is_due) || absl::c_any_of(schema.indexes(), lacks));
 }
 

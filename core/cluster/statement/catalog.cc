@@ -42,8 +42,7 @@ const graph::Catalog& CatalogCache::Get() {
         catalog_.indexes.push_back(schema::FromProto(index.definition()));
     }
   }
-  const bool searches_types =
-      context_.host.Meta().cluster_version() >= shard::kLargeQueriesClusterVersion;
+  const bool searches_types = shard::FeaturesOf(context_.host.Meta()).large_queries;
   if (std::exchange(catalog_.searches_types, searches_types) != searches_types) ++catalog_.version;
   const Instant now = context_.env.clock.Monotonic();
   if (!counted_at_.has_value() || now - *counted_at_ >= kCountPeriod) {

@@ -37,8 +37,7 @@ void DrivingReads::Tick() {
 }
 
 Timestamp DrivingReads::Wanted() const {
-  if (kept_since_.empty() || cluster_ == nullptr ||
-      client_.ClusterVersion() < shard::kMigrationClusterVersion) {
+  if (kept_since_.empty() || cluster_ == nullptr || !client_.features().migration) {
     return Timestamp();
   }
   const auto& [oldest, since] = *kept_since_.begin();

@@ -80,7 +80,7 @@ std::string DescribeImage(const image::GraphImage& image) {
 
 bool ImageCache::IsEnabled() const {
   return context_.options.read_cache_bytes > 0 && Now() >= paused_until_ &&
-         transactions_.client().ClusterVersion() >= shard::kKeysClusterVersion;
+         transactions_.client().features().unique_keys;
 }
 
 uint64_t ImageCache::ReadsWorthAnImage() const {

@@ -201,8 +201,7 @@ txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp 
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ElementCounts counts,
                               co_await CountOnShards(source.shards, ts));
   absl::StatusOr<DatedImage> moved = co_await MoveImage(source, base, ts);
-  if (absl::IsOutOfRange(moved.status()) && may_scan &&
-      source.shards.ClusterVersion() >= shard::kLargeQueriesClusterVersion) {
+  if (absl::IsOutOfRange(moved.status()) && may_scan && source.shards.features().large_queries) {
     moved = co_await ScanChanges(source, std::move(base), ts);
   }
   if (!moved.ok() || GRAPHDB_MUTANT("rule-R4.compares-counts")) co_return moved;

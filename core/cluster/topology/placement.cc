@@ -215,7 +215,7 @@ bool IsActive(const v1::MetaStateView& meta, uint32_t node) {
 // A program below cluster version 7 would promote the others again.
 size_t MetaVotersMax(const v1::MetaStateView& meta) {
   const uint32_t factor = meta.topology().replication_factor();
-  if (factor == 0 || !meta.formed() || meta.cluster_version() < shard::kKeysClusterVersion) {
+  if (factor == 0 || !meta.formed() || !shard::FeaturesOf(meta).unique_keys) {
     return SIZE_MAX;
   }
   return std::max<size_t>(kMetaVoters, factor);

@@ -179,7 +179,7 @@ absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
   v1::IndexState* const indexes = state->mutable_indexes();
   if (indexes->journal_from() == 0) indexes->set_journal_from(step.timestamp());
   if (step.open_part() || step.has_ingest_part()) {
-    if (state->cluster_version() >= kSortedBuildsClusterVersion) ApplyPartStep(step, indexes);
+    if (FeaturesOf(*state).sorted_builds) ApplyPartStep(step, indexes);
     return absl::OkStatus();
   }
   const uint32_t entries_max = std::clamp(step.entries_max(), 1u, 1u << 20);
@@ -224,8 +224,7 @@ bool CloseOutdatedPart(const env::KvBatch& batch, v1::IndexState* state) {
 
 absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
                                    const v1::ScanMark& mark, v1::ShardStateRecord* state) {
-  if (state->cluster_version() < kSortedBuildsClusterVersion ||
-      state->indexes().schema_revision() == 0) {
+  if (!FeaturesOf(*state).sorted_builds || state->indexes().schema_revision() == 0) {
     return false;
   }
   GRAPHDB_ASSIGN_OR_RETURN(const v1::Schema schema, StoredSchema(reader, shard));

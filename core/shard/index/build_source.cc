@@ -17,7 +17,7 @@ namespace {
 // Of the entries of each label or type of `index`. Empty unless the shard has all of them.
 std::vector<std::string> ListPrefixesOf(ShardId shard, const v1::ShardStateRecord& state,
                                         const v1::ShardIndex& index) {
-  if (state.cluster_version() < kSortedBuildsClusterVersion || index.label().empty()) return {};
+  if (!FeaturesOf(state).sorted_builds || index.label().empty()) return {};
   std::vector<std::string> labels = {index.label()};
   if (!GRAPHDB_MUTANT("rule-X1.reads-every-label")) {
     labels.insert(labels.end(), index.more_labels().begin(), index.more_labels().end());

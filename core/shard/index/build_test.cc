@@ -51,7 +51,7 @@ class BuildingShard {
  public:
   BuildingShard() {
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kSortedBuildsClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::sorted_builds));
     machine.Run(command);
     while (machine.State().needs_build_step) Batch(100);
     for (uint64_t id = 1; id <= 45; ++id) Write(id * 10, id, id < 5 ? "A" : id == 5 ? "B" : "C");

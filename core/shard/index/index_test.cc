@@ -79,7 +79,7 @@ class CountingReader final : public env::KvReader {
 
 class IndexTest : public testing::Test {
  protected:
-  void SwitchVersion(uint32_t version = kIndexClusterVersion) {
+  void SwitchVersion(uint32_t version = VersionWith(&Features::indexes)) {
     v1::ShardCommand command;
     command.mutable_cluster_version()->set_version(version);
     m_.Run(command);
@@ -298,7 +298,7 @@ v1::TxnPart SearchedByHash(int64_t age, v1::TxnPart part = {}) {
 
 TEST_F(IndexTest, AnIndexedSearchIsValidatedAgainstAnyNumberOfNodes) {
   Begin();
-  SwitchVersion(kKeysClusterVersion);
+  SwitchVersion(VersionWith(&Features::unique_keys));
   v1::TxnPart many;
   for (uint64_t id = 1; id <= kValidatedNodesMax + 1; ++id) many = Put(id, "P", 1, std::move(many));
   v1::TxnPart scan = Searched(2, 900'000);
@@ -320,7 +320,7 @@ TEST_F(IndexTest, AnIndexedSearchIsValidatedAgainstAnyNumberOfNodes) {
 
 TEST_F(IndexTest, ASearchConflictsWithANodeThatLosesItsValue) {
   Begin();
-  SwitchVersion(kKeysClusterVersion);
+  SwitchVersion(VersionWith(&Features::unique_keys));
   uint64_t now = 100;
   const auto conflicts = [&](bool committed) {
     now += 100;
@@ -377,7 +377,7 @@ TEST_F(IndexTest, TheFiltersOfAllPiecesAreIntents) {
   EXPECT_TRUE(HoldsAndIsGuarded("rule-X2.filters-of-all-pieces", [] {
     Machine machine;
     v1::ShardCommand command;
-    command.mutable_cluster_version()->set_version(kKeysClusterVersion);
+    command.mutable_cluster_version()->set_version(VersionWith(&Features::unique_keys));
     machine.Run(command);
     for (uint32_t piece = 0; piece < 2; ++piece) {
       v1::Prepare* const prepare = command.mutable_prepare();

@@ -223,7 +223,7 @@ absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) cons
   NodeFilters types;
   NodeFilters listed;
   const auto is_unlisted = [this](const v1::NodeFilter& filter) {
-    return filter.relationships() && state_.cluster_version() >= kLargeQueriesClusterVersion &&
+    return filter.relationships() && FeaturesOf(state_).large_queries &&
            FindIndexOfType(state_.indexes(), filter.label()) == nullptr;
   };
   if (std::any_of(filters.begin(), filters.end(), is_unlisted)) {

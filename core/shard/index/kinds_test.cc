@@ -101,7 +101,7 @@ class KindsTest : public testing::Test {
   }
 
   Machine m_;
-  uint32_t version_ = kIndexKindsClusterVersion;
+  uint32_t version_ = VersionWith(&Features::index_kinds);
   uint64_t revision_ = 0;
   SearchAids aids_;
   VectorPartRef& part_ = aids_.vectors;
@@ -155,7 +155,7 @@ TEST_F(KindsTest, ANewFullTextIndexDoesNotHideALossThatARecountAccepts) {
   recount.mutable_control()->set_recount(true);
   Begin({});
   EXPECT_TRUE(m_.Run(recount).control_refused);
-  version_ = kIntegrityClusterVersion;
+  version_ = VersionWith(&Features::integrity);
   int64_t written = 0;
   const auto write_node = [&] {
     ++written;

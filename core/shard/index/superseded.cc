@@ -28,7 +28,7 @@ absl::StatusOr<Superseded::Ref> Superseded::Extend(const SearchContext& context,
                                                    Ref known) {
   const v1::ShardStateRecord& state = context.state;
   std::string lineage = LineageOf(state);
-  if (lineage.empty() || state.cluster_version() < kGarbageQueueClusterVersion ||
+  if (lineage.empty() || !FeaturesOf(state).garbage_queue ||
       state.collection().walk() == v1::CollectionState::ALL_VERSIONS) {
     return nullptr;
   }

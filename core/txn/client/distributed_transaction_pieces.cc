@@ -31,9 +31,7 @@ size_t KeysPerPiece(const TransactionLimits& limits, size_t items, size_t shards
 
 }  // namespace
 
-bool DistributedTransaction::MayCut() const {
-  return manager_.client().ClusterVersion() >= shard::kIndexClusterVersion;
-}
+bool DistributedTransaction::MayCut() const { return manager_.client().features().indexes; }
 
 size_t DistributedTransaction::LimitOf(size_t full, size_t one_entry) const {
   return MayCut() ? full : std::min(full, one_entry);

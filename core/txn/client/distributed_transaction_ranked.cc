@@ -139,7 +139,7 @@ AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
                               co_await WrittenElements(search.index.relationships));
   if (GRAPHDB_MUTANT("rule-X9.own-writes")) own.clear();
   if (search.ranking.has_value() && !cursor.has_value() && own.empty() &&
-      client.ClusterVersion() >= shard::kLargeQueriesClusterVersion) {
+      client.features().large_queries) {
     auto find = FindBestMatches(client, WithRanking(read, *search.ranking));
     GRAPHDB_CO_ASSIGN_OR_RETURN(std::optional<PostingsPage> whole, co_await find);
     if (whole.has_value()) co_return *std::move(whole);

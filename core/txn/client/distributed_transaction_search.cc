@@ -28,7 +28,7 @@ ElementSearcher& DistributedTransaction::Searcher() {
   options.read.set_copied(copied_);
   options.page_nodes_max = manager_.limits().page_nodes_max;
   options.remembers = !read_only_;
-  if (manager_.client().ClusterVersion() >= shard::kKeysClusterVersion) {
+  if (manager_.client().features().unique_keys) {
     constexpr size_t kFiltersPerPiece = 4;
     options.hashes_max =
         std::max<size_t>(1, manager_.limits().piece_bytes / kFiltersPerPiece / sizeof(uint64_t));
@@ -57,7 +57,7 @@ void DistributedTransaction::NoteWriteForSearches(absl::string_view key) {
 // The choice holds for the whole transaction, so that its cursors keep their meaning.
 bool DistributedTransaction::ShardsCanSearch() {
   if (!shards_can_search_.has_value()) {
-    shards_can_search_ = manager_.client().ClusterVersion() >= shard::kIndexClusterVersion;
+    shards_can_search_ = manager_.client().features().indexes;
   }
   return *shards_can_search_;
 }
@@ -89,8 +89,7 @@ AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(ElementSearch search, s
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> set, co_await KeySetFor(search));
   const bool by_keys = cursor.has_value() ? IsKeyCursor(*cursor) : set.has_value();
   // Both ways of searching have the same cursors, so the version may rise between two pages.
-  const bool runs =
-      !search.expands || manager_.client().ClusterVersion() >= shard::kKeysClusterVersion;
+  const bool runs = !search.expands || manager_.client().features().unique_keys;
   if (CanMatch(search) && ShardsCanSearch() && !by_keys && runs) {
     co_return co_await Searcher().Reduce(std::move(search), std::move(program), std::move(cursor));
   }

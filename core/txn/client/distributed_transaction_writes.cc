@@ -21,13 +21,13 @@ namespace {
 
 // A replica that runs an older program could not decode the new kinds of value.
 absl::Status CheckVersion(const graph::PropertyMap& properties, ShardClient& client) {
-  if (!graph::HasTemporalOrPoint(properties) ||
-      client.ClusterVersion() >= shard::kTemporalClusterVersion) {
+  if (!graph::HasTemporalOrPoint(properties) || client.features().temporal_values) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "temporal values and points can be stored from cluster version ",
-      shard::kTemporalClusterVersion, "; ", shard::UpgradeAdvice(client.HoldsVersion())));
+  return absl::FailedPreconditionError(
+      absl::StrCat("temporal values and points can be stored from cluster version ",
+                   shard::VersionWith(&shard::Features::temporal_values), "; ",
+                   shard::UpgradeAdvice(client.HoldsVersion())));
 }
 
 absl::Status Validate(const graph::Node& node, ShardClient& client) {

@@ -217,7 +217,7 @@ AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
   if (!search.properties.empty() && filter.ranges().empty()) co_return page;
   GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
   if (search.ordered) {
-    if (search.descending && client_.ClusterVersion() < shard::kIntegrityClusterVersion) {
+    if (search.descending && !client_.features().integrity) {
       co_return absl::NotFoundError("the shards cannot read an index in descending order yet");
     }
     const char mode = search.descending ? shard::kDownByIndex : shard::kByIndex;

@@ -35,7 +35,7 @@ InteractiveTransaction::InteractiveTransaction(TransactionManager& manager, v1::
       history_(manager.history()),
       identity_(std::move(identity)),
       control_(std::move(control)),
-      takes_turns_(manager.client().ClusterVersion() >= shard::kTurnsClusterVersion &&
+      takes_turns_(manager.client().features().turns &&
                    !GRAPHDB_MUTANT("rule-T10.explicit-reserves")),
       priority_(start.first.value()),
       txn_(MakeAttempt(start)),

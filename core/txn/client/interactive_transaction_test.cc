@@ -49,7 +49,7 @@ class InteractiveTest : public testing::Test {
   static ToyOptions AtTurnsVersion() {
     PlantMutant("");
     ToyOptions options;
-    options.version = shard::kTurnsClusterVersion;
+    options.version = shard::VersionWith(&shard::Features::turns);
     return options;
   }
 

@@ -51,7 +51,7 @@ Body Nodes(uint64_t first, uint64_t count) {
 ToyOptions Options(uint32_t shards = 3) {
   ToyOptions options;
   options.shards = shards;
-  options.version = shard::kIndexClusterVersion;
+  options.version = shard::VersionWith(&shard::Features::indexes);
   options.limits.piece_keys = 4;
   options.limits.one_shard_keys = 6;
   return options;
@@ -294,10 +294,10 @@ TEST_F(LargeTransactionTest, AGatewayKeepsATransactionAliveUpToItsLimit) {
 
 TEST_F(LargeTransactionTest, TheLimitsRiseWithClusterVersion3) {
   ToyOptions options;
-  options.version = shard::kMigrationClusterVersion;
+  options.version = shard::VersionWith(&shard::Features::migration);
   EXPECT_THAT(Cluster(options).Run(Nodes(1, 20'001)).ToString(),
               HasSubstr("txn.write_keys_max (20000)"));
-  options.version = shard::kIndexClusterVersion;
+  options.version = shard::VersionWith(&shard::Features::indexes);
   EXPECT_EQ(Cluster(options).Run(Nodes(1, 20'001)), absl::OkStatus());
 }
 
@@ -345,7 +345,7 @@ TEST(ContentionTest, OverloadIsRefusedByNameBeforeTheDeadline) {
 
 ToyOptions WithReservations() {
   ToyOptions options = Options();
-  options.version = shard::kKeysClusterVersion;
+  options.version = shard::VersionWith(&shard::Features::unique_keys);
   return options;
 }
 

@@ -107,7 +107,7 @@ TEST(RandomTxnTest, WhateverCommitsInPiecesIsSerializable) {
   const auto [first, last] = Seeds(1, 40);
   for (uint64_t seed = first; seed <= last; ++seed) {
     WorkloadOptions options = Options(seed);
-    options.cluster.version = shard::kIndexClusterVersion;
+    options.cluster.version = shard::VersionWith(&shard::Features::indexes);
     options.cluster.limits.piece_keys = 1 + seed % 3;
     options.cluster.limits.one_shard_keys = 1 + seed % 5;
     ASSERT_EQ(RandomWorkload(options).Run(), "")

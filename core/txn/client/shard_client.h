@@ -68,6 +68,7 @@ class ShardClient {
   virtual Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() {
     co_return std::make_shared<const v1::Schema>();
   }
+  shard::Features features() const { return {ClusterVersion()}; }
   // Whether this node holds the cluster version back.
   virtual bool HoldsVersion() const { return false; }
   // Runs here what shards below cluster version 3 cannot (core/graph/node_program.h).

@@ -124,7 +124,7 @@ void TransactionManager::Tick() {
   for (const auto& kept : running_->kept) consider(*kept.lock());
   for (const auto& writer : running_->writers) consider(writer);
   if (!is_due || now - running_->kept_alive < period) return;
-  if (client_.ClusterVersion() < shard::kIndexClusterVersion) return;
+  if (!client_.features().indexes) return;
   GRAPHDB_COVER("txn.kept_alive");
   running_->kept_alive = now;
   v1::ShardRequest request;
@@ -391,8 +391,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   DistributedTransaction txn(*this, std::move(identity), attempts->read_only);
   txn.SetGuard(attempts->guard);
   const bool reserves = attempts->repeats && !attempts->read_only &&
-                        client_.ClusterVersion() >= shard::kKeysClusterVersion &&
-                        !GRAPHDB_MUTANT("rule-T10.reserves");
+                        client_.features().unique_keys && !GRAPHDB_MUTANT("rule-T10.reserves");
   if (reserves) txn.SetPriority(attempts->priority);
   if (attempts->priority == 0) attempts->priority = start;
   txn.SetSpareTimestamps(block->spares);

@@ -28,9 +28,7 @@ int64_t ShareOf(int64_t allowance, const storage::SlotSet& slots) {
 
 }  // namespace
 
-bool Collector::HasQueue() const {
-  return replica_.state().cluster_version >= shard::kGarbageQueueClusterVersion;
-}
+bool Collector::HasQueue() const { return shard::FeaturesOf(replica_.state()).garbage_queue; }
 
 bool Collector::IsDue() const {
   const shard::ShardStateView& state = replica_.state();

@@ -20,41 +20,40 @@ constexpr Threshold kPackedBytesMax{"change-page-bytes", 256u << 10};
 void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor, uint64_t id,
                   const v1::ShardControl& control) {
   // An older program among the replicas would stop at the entry.
-  if (replica.state().cluster_version < shard::kMigrationClusterVersion) {
+  if (!shard::FeaturesOf(replica.state()).migration) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   const bool of_indexes = control.has_schema() || control.has_build_step();
-  if (of_indexes && replica.state().cluster_version < shard::kIndexClusterVersion) {
+  if (of_indexes && !shard::FeaturesOf(replica.state()).indexes) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   const v1::HoldKind kind = control.take_hold().hold().kind();
   const bool stands =
       control.has_advance_hold() || kind == v1::HOLD_BACKUP || kind == v1::HOLD_FEED;
-  if (stands && replica.state().cluster_version < shard::kOperationsClusterVersion) {
+  if (stands && !shard::FeaturesOf(replica.state()).operations) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
-  if (control.has_recount() && replica.state().cluster_version < shard::kIntegrityClusterVersion) {
+  if (control.has_recount() && !shard::FeaturesOf(replica.state()).integrity) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   // The shard would ignore the floors, and then let a late retry run again (rule M4).
   const bool of_floors = absl::c_any_of(
       control.apply_copy().retries(),
       [](const v1::RetryRecord& retry) { return retry.forgotten().sequence() != 0; });
-  if (of_floors && replica.state().cluster_version < shard::kForgottenSessionsClusterVersion) {
+  if (of_floors && !shard::FeaturesOf(replica.state()).forgotten_sessions) {
     return replica.outbox().Reply(
         id, v1::SHARD_OLD_VERSION,
         "the source has forgotten sessions, so the copy needs cluster version 11");
   }
   const bool of_runs = control.has_stage_run() || control.has_ingest_run();
-  if (of_runs && replica.state().cluster_version < shard::kRunsClusterVersion) {
+  if (of_runs && !shard::FeaturesOf(replica.state()).sorted_runs) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   const bool of_keys = control.has_list_key_changes() || control.has_import_keys();
-  if (of_keys && replica.state().cluster_version < shard::kDeltaClusterVersion) {
+  if (of_keys && !shard::FeaturesOf(replica.state()).delta_counts) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
-  if (control.has_scan_mark() &&
-      replica.state().cluster_version < shard::kSortedBuildsClusterVersion) {
+  if (control.has_scan_mark() && !shard::FeaturesOf(replica.state()).sorted_builds) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.

@@ -33,8 +33,7 @@ bool NeedsKeysVersion(const v1::ShardRequest& request) {
 // An earlier leader may answer reads until this one has told the oracle of itself (ADR 0084), and
 // would miss the effect of these requests. A commit waits for the floor in any case.
 bool WaitsForFloor(const v1::ShardRequest& request, const shard::ShardStateView& state) {
-  return (request.has_prepare() || request.has_control()) &&
-         state.cluster_version >= shard::kKeysClusterVersion &&
+  return (request.has_prepare() || request.has_control()) && shard::FeaturesOf(state).unique_keys &&
          !GRAPHDB_MUTANT("rule-T3.prepares-after-floor");
 }
 
@@ -211,8 +210,8 @@ void Leadership::On(const shard_event::ClusterVersion& event) {
   command.mutable_cluster_version()->set_version(replica_.state().cluster_version + 1);
   // Older programs would ignore the field.
   command.mutable_cluster_version()->set_without_garbage(
-      event.without_garbage && event.version >= shard::kGarbageQueueClusterVersion &&
-      command.cluster_version().version() == shard::kMigrationClusterVersion);
+      event.without_garbage && shard::Features{event.version}.garbage_queue &&
+      command.cluster_version().version() == shard::VersionWith(&shard::Features::migration));
   switch_proposal_ = proposals_.Propose(std::move(command), Proposal());
 }
 

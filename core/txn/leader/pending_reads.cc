@@ -48,7 +48,7 @@ void PendingReads::Start(uint64_t id, const v1::ReadRequest& request,
   read.copied = request.copied();
   read.spares = request.spare_timestamps();
   // Below cluster version 7, a later leader might not announce itself to the oracle.
-  if (replica_.state().cluster_version >= shard::kKeysClusterVersion) {
+  if (shard::FeaturesOf(replica_.state()).unique_keys) {
     read.election_mark = Timestamp(request.election_mark());
   }
   // The floor of a follower is not comparable with the timestamps of its own oracle.

@@ -16,7 +16,7 @@ namespace {
 constexpr uint32_t kClockStorePeriodsMax = 128;
 
 bool StoresClock(const shard::ShardStateView& state) {
-  return state.cluster_version >= shard::kGarbageQueueClusterVersion;
+  return shard::FeaturesOf(state).garbage_queue;
 }
 
 v1::MarkLimits MarkLimitsOf(const ShardLeaderOptions& options, const RetentionClock& clock) {
@@ -119,7 +119,7 @@ void Retention::ProposeFloors() {
     stored_newest_ = clock_.newest();
   }
   // Cluster version 10 would remove marks without a trace, so none expires there.
-  if (replica_.state().cluster_version >= shard::kForgottenSessionsClusterVersion) {
+  if (shard::FeaturesOf(replica_.state()).forgotten_sessions) {
     *command.mutable_raise_floors()->mutable_marks() = MarkLimitsOf(replica_.options(), clock_);
   }
   floors_proposal_ = proposals_.Propose(std::move(command), {});

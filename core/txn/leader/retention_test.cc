@@ -14,7 +14,8 @@ namespace graphdb::txn {
 namespace {
 
 void SwitchToQueue(Leader& l) {
-  for (uint32_t version = 2; version <= shard::kGarbageQueueClusterVersion; ++version) {
+  for (uint32_t version = 2; version <= shard::VersionWith(&shard::Features::garbage_queue);
+       ++version) {
     l.Step(shard_event::ClusterVersion{version});
     l.ApplyAll();
   }

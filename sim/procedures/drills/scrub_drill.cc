@@ -77,7 +77,7 @@ class DamageDrill {
     if (dice == 0) return DamageTheLastCopy();
     if (dice == 1) return DamageAMajority();
     if (dice <= 3 && console_.nodes().size() == 3) return DamageOneOfTwo();
-    if (dice == 4 && world_.options().version >= shard::kIntegrityClusterVersion) {
+    if (dice == 4 && shard::Features{world_.options().version}.integrity) {
       return MiscountEverywhere();
     }
     DamageAndHealOne();

@@ -47,7 +47,7 @@ FeedConsumers::FeedConsumers(RemoteNetwork& network, const MigrationWatch& watch
 void FeedConsumers::Start() {
   // A cluster that is reused has a feed of its own, which a stalled proxy would offer.
   const bool runs = plan_.feed != 0 && !HasStep(plan_, LiveStep::Action::kReuse) &&
-                    deployment_.outside().options().version >= shard::kIntegrityClusterVersion;
+                    shard::Features{deployment_.outside().options().version}.integrity;
   for (Consumer& consumer : consumers_) {
     consumer.done = !runs;
     if (runs) AskLater(consumer);

@@ -44,7 +44,7 @@ SwitchBackups::SwitchBackups(Deployment& deployment, Terminals& terminals,
       history_(history),
       plan_(LivePlanOf(*deployment.outside().options().migration)),
       runs_(plan_.backup != 0 && deployment.outside().options().backup_keep == Duration() &&
-            deployment.outside().options().version >= shard::kIntegrityClusterVersion),
+            shard::Features{deployment.outside().options().version}.integrity),
       random_(StreamSeed(deployment.seed(), "live.backups", 0)) {}
 
 std::optional<v1::BackupStatus> SwitchBackups::Ask(Side side, const std::string& request) {
@@ -120,7 +120,7 @@ bool SwitchBackups::Plans(Action action) const {
 
 bool SwitchBackups::MayBeMissing(const Commit& commit) const {
   const RunOptions& options = deployment_.outside().options();
-  if (options.version < shard::kBackupSwitchClusterVersion || options.migration->hold_bytes != 0 ||
+  if (!shard::Features{options.version}.backup_switch || options.migration->hold_bytes != 0 ||
       Plans(Action::kRelease)) {
     return true;
   }

@@ -157,10 +157,10 @@ SchemaChanges::SchemaChanges(World& world, uint64_t seed, uint32_t pace_ms, Send
       slots_{{{"", kTwinLabel, {kTwinProperty}, true}},
              {{"", "Person", {"name"}, false}},
              {{"", "a", {"a", "b"}, false}}} {
-  if (world.options().version < shard::kIndexKindsClusterVersion) return;
+  if (!shard::Features{world.options().version}.index_kinds) return;
   IndexDefinitions others = OtherKinds();
   for (graph::IndexDefinition& one : others) {
-    const bool possible = world.options().version >= shard::kAnalyzersClusterVersion;
+    const bool possible = shard::Features{world.options().version}.later_analyzers;
     if (possible && !one.analyzer.empty() && !one.relationships) one.analyzer_version = 2;
   }
   for (uint64_t left = random_.Below(kOtherSlotsMax + 1); left > 0; --left) {

@@ -302,7 +302,7 @@ bool Database::CheckAtRest() {
 // The last `readonly` command is in force on every shard, and no released hold has come back.
 bool Database::CheckControlState() {
   const RunOptions& options = world().options();
-  if (options.version < shard::kMigrationClusterVersion) return true;
+  if (!shard::Features{options.version}.migration) return true;
   if (!WaitForNewestVersion()) return false;
   for (uint16_t shard = 0; shard < static_cast<uint16_t>(options.shards); ++shard) {
     const auto state = shard::LoadShardState(ShardId(shard), *world().engine(NodeId(0)));
