@@ -11,6 +11,7 @@
 #include "core/graph/codec.h"
 #include "core/shard/index/version_reader.h"
 #include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/relationship_repair.h"
 
 namespace graphdb::cluster::admin {
 namespace {
@@ -39,7 +40,8 @@ Task<absl::StatusOr<Repairs>> Apply(txn::TransactionManager& transactions, Repai
   Parts parts;
   for (txn::Repaired& one : found) parts.push_back(std::move(one.part));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto txn, co_await transactions.Begin());
-  GRAPHDB_CO_ASSIGN_OR_RETURN(Repairs done, co_await txn->Repair(std::move(parts)));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(Repairs done,
+                              co_await txn::RepairRelationships(txn->view(), std::move(parts)));
   const absl::StatusOr<txn::CommitOutcome> outcome = co_await txn->Commit();
   if (!outcome.ok()) co_return outcome.status();
   co_return done;
@@ -61,7 +63,8 @@ Task<absl::StatusOr<Repairs>> RepairPage(control::JobRef job, storage::KeyRange*
     GRAPHDB_CO_ASSIGN_OR_RETURN(txn::StoredPart part, PartOf(entry));
     parts.push_back(std::move(part));
   }
-  absl::StatusOr<Repairs> repairs = co_await txn->Repair(std::move(parts));
+  absl::StatusOr<Repairs> repairs =
+      co_await txn::RepairRelationships(txn->view(), std::move(parts));
   if (repairs.ok() && !repairs->empty() && job->request.repair().apply()) {
     repairs = co_await Apply(transactions, *std::move(repairs));
   }

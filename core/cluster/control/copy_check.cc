@@ -11,7 +11,7 @@
 #include "core/cluster/replica/damage.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/shard_client.h"
 
 namespace graphdb::cluster::control {
 namespace {
@@ -46,13 +46,12 @@ Task<absl::Status> CopyCheck::Begin(v1::ReadRequest read, bool from_start) {
     request.mutable_read()->add_counts();
     request.mutable_read()->add_counts()->set_relationships(true);
   }
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  txn::ShardRequests requests;
   requests.reserve(context_.options.num_shards);
   for (uint16_t shard = 0; shard < context_.options.num_shards; ++shard) {
     requests.emplace_back(ShardId(shard), request);
   }
-  const std::vector<absl::StatusOr<v1::ShardResponse>> responses =
-      co_await txn::SendAll(context_.router, std::move(requests));
+  const txn::ShardAnswers responses = co_await txn::SendAll(context_.router, std::move(requests));
   for (const auto& response : responses) GRAPHDB_CO_RETURN_IF_ERROR(response.status());
   // A shard that refuses has no counts here. The read of its first page reports the reason.
   for (const auto& response : responses) {

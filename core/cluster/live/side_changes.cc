@@ -14,7 +14,7 @@
 #include "core/shard/index/version_reader.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/packed_versions.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/shard_client.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -85,7 +85,7 @@ SideResult ReadChanges(const Context& context, ControlReplies replies, v1::LogPo
   }
   *reply.mutable_read_to() = from;
   reply.set_log_lost(reply.state().hold_lost());
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  txn::ShardRequests requests;
   std::vector<int> asked;
   for (int shard = 0; shard < shards; ++shard) {
     const v1::ShardControlReply& state = replies[static_cast<size_t>(shard)];
@@ -103,8 +103,7 @@ SideResult ReadChanges(const Context& context, ControlReplies replies, v1::LogPo
     asked.push_back(shard);
   }
   if (asked.empty()) co_return reply;
-  const std::vector<absl::StatusOr<v1::ShardResponse>> pages =
-      co_await txn::SendAll(context.router, std::move(requests));
+  const txn::ShardAnswers pages = co_await txn::SendAll(context.router, std::move(requests));
   for (size_t i = 0; i < pages.size() && reply.versions().size() < kReplyBytesMax(); ++i) {
     GRAPHDB_CO_RETURN_IF_ERROR(pages[i].status());
     GRAPHDB_CO_RETURN_IF_ERROR(

@@ -10,7 +10,7 @@
 
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/shard_control.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/key_build.h"
 #include "core/txn/client/property_constraints.h"
 
 namespace graphdb::cluster::schema {

@@ -15,7 +15,7 @@
 #include "core/cluster/schema/barriers.h"
 #include "core/cluster/schema/constraint_scan.h"
 #include "core/shard/unique_keys.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/key_build.h"
 #include "core/txn/client/uniqueness.h"
 
 namespace graphdb::cluster::schema {
@@ -82,7 +82,7 @@ txn::AsyncOr<txn::KeyBuildStep> BuildPage(txn::TransactionManager& manager, cons
                                           std::optional<std::string> cursor) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
   GRAPHDB_CO_ASSIGN_OR_RETURN(txn::KeyBuildStep step,
-                              co_await transaction->BuildKeys(set, std::move(cursor)));
+                              co_await txn::BuildKeys(*transaction, set, std::move(cursor)));
   if (step.outcome == Outcome::kDone) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->Commit()).status());
   }

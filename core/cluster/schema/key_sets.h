@@ -8,7 +8,7 @@
 #pragma once
 
 #include "core/cluster/control/context.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/key_build.h"
 
 namespace graphdb::cluster::schema {
 

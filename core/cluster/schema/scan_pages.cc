@@ -145,7 +145,7 @@ txn::AsyncOr<KeyOutcome> RepeatBatch(txn::TransactionManager& manager, const v1:
   GRAPHDB_COVER("schema.key_batch_repeated");
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await manager.Begin());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const KeyOutcome outcome,
-                              co_await transaction->BuildKeysOf(set, std::move(nodes)));
+                              co_await txn::BuildKeysOf(*transaction, set, std::move(nodes)));
   if (outcome != KeyOutcome::kDone) co_return outcome;
   GRAPHDB_CO_RETURN_IF_ERROR((co_await transaction->Commit()).status());
   co_return outcome;
@@ -156,7 +156,7 @@ txn::AsyncOr<KeyOutcome> CommitBatch(txn::TransactionManager& manager, const v1:
   std::vector<ElementId> nodes;
   nodes.reserve(batch.size());
   for (const auto& [key, node] : batch) nodes.push_back(node);
-  writer->PutBuiltKeys(std::move(batch));
+  txn::PutBuiltKeys(*writer, std::move(batch));
   absl::StatusOr<KeyOutcome> outcome = KeyOutcome::kDone;
   if (const auto committed = co_await writer->Commit(); !committed.ok()) {
     outcome = committed.status();

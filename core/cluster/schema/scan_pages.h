@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/cluster/control/context.h"
-#include "core/txn/client/distributed_transaction.h"
+#include "core/txn/client/key_build.h"
 #include "core/txn/client/property_constraints.h"
 
 namespace graphdb::cluster::schema {

@@ -10,8 +10,8 @@
 #include "core/env/workers.h"
 #include "core/shard/image_read.h"
 #include "core/shard/records.h"
-#include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
+#include "core/txn/client/shard_client.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -82,7 +82,7 @@ txn::AsyncOr<Pages> ImagePages::Next() {
   const bool scans = request_.image().part() != v1::ImageRead::CHANGES;
   std::vector<std::pair<Cursor, Completion<v1::ImagePage>>> local;
   std::vector<Cursor> asked;
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  txn::ShardRequests requests;
   for (size_t left = scans ? kShardsLoadedAtOnce() : SIZE_MAX; left > 0 && !done(); --left) {
     const Cursor& cursor = open_.front();
     if (auto page = ReadLocally(cursor)) {
@@ -95,8 +95,7 @@ txn::AsyncOr<Pages> ImagePages::Next() {
     }
     open_.pop_front();
   }
-  std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await txn::SendAll(source_.shards, std::move(requests));
+  txn::ShardAnswers answers = co_await txn::SendAll(source_.shards, std::move(requests));
   Pages pages;
   for (size_t i = 0; i < answers.size(); ++i) {
     GRAPHDB_CO_RETURN_IF_ERROR(txn::ReadStatus(answers[i]));

@@ -10,8 +10,8 @@
 #include "core/base/status_macros.h"
 #include "core/env/workers.h"
 #include "core/storage/image/image_editor.h"
-#include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
+#include "core/txn/client/shard_client.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -120,11 +120,10 @@ txn::AsyncOr<ElementCounts> CountOnShards(txn::ShardClient& shards, Timestamp ts
   request.mutable_read()->set_read_ts(ts.value());
   request.mutable_read()->add_counts();
   request.mutable_read()->add_counts()->set_relationships(true);
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  txn::ShardRequests requests;
   for (const shard::ShardEntry& entry : shards.map().shards())
     requests.emplace_back(entry.shard, request);
-  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await txn::SendAll(shards, std::move(requests));
+  const txn::ShardAnswers answers = co_await txn::SendAll(shards, std::move(requests));
   ElementCounts counts;
   for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
     GRAPHDB_CO_RETURN_IF_ERROR(txn::ReadStatus(answer));

@@ -1,11 +1,11 @@
-// RunCommit and SendAll: coroutines around the coordinator's state machine.
+#include "core/txn/client/commit_driver.h"
+
 #include <memory>
 #include <utility>
 
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/env/inbox.h"
-#include "core/txn/client/distributed_transaction.h"
 
 namespace graphdb::txn {
 namespace {
@@ -100,25 +100,6 @@ Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<C
   Completion<CommitDecision> finished = driver->finished();
   CommitDecision decision = co_await finished;
   co_return decision;
-}
-
-Task<std::vector<absl::StatusOr<v1::ShardResponse>>> SendAll(
-    ShardClient& client, std::vector<std::pair<ShardId, v1::ShardRequest>> requests) {
-  using Answer = absl::StatusOr<v1::ShardResponse>;
-  std::vector<Completion<Answer>> waiting(requests.size());
-  for (size_t i = 0; i < requests.size(); ++i) {
-    Spawn(client.Send(requests[i].first, std::move(requests[i].second)),
-          [completion = waiting[i]](Answer answer) mutable {
-            completion.Resolve(std::move(answer));
-          });
-  }
-  std::vector<Answer> answers;
-  answers.reserve(waiting.size());
-  for (Completion<Answer>& completion : waiting) {
-    Answer answer = co_await completion;
-    answers.push_back(std::move(answer));
-  }
-  co_return answers;
 }
 
 }  // namespace graphdb::txn

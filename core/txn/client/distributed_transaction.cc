@@ -1,475 +1,373 @@
 #include "core/txn/client/distributed_transaction.h"
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/check.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/base/threshold.h"
 #include "core/graph/codec.h"
-#include "core/storage/packed_versions.h"
-#include "core/txn/client/element_searcher.h"
+#include "core/txn/client/commit_parts.h"
+#include "core/txn/client/constraint_check.h"
+#include "core/txn/client/expansion.h"
+#include "core/txn/client/moved.h"
+#include "core/txn/client/ranked_search.h"
 #include "core/txn/client/read_status.h"
+#include "core/txn/client/touched_data.h"
+#include "core/txn/client/writes_disabled.h"
 
 namespace graphdb::txn {
 namespace {
 
-using storage::KeyRange;
+// No node has a name that is too long to be stored.
+bool CanMatch(const ElementSearch& search) { return search.label.size() <= graph::kNameBytesMax; }
 
-constexpr size_t kTinyCacheBytes = 200;                       // room for one small node
-constexpr Threshold kCachedNodesMax{"txn-cached-nodes", 64};  // in one call of GetNodeRecords
-
-// The limits of a transaction that must fit one log entry per shard.
-constexpr size_t kOneEntryWriteKeys = 20'000;
-constexpr size_t kOneEntryWriteBytes = 8u << 20;
-constexpr size_t kOneEntryReadKeys = 100'000;
-constexpr size_t kOneEntryReadRanges = 10'000;
-
-absl::Status Limit(absl::string_view name, size_t limit) {
-  return absl::ResourceExhaustedError(
-      absl::StrCat("limit ", name, " (", limit, ") is exceeded; use smaller transactions"));
-}
-
-Slot SlotOfRange(const KeyRange& range) { return storage::SlotOfKey(range.begin); }
-
-size_t SizeOf(const std::optional<std::string>& value) { return value ? value->size() : 0; }
-
-v1::ReadRange* AskFor(const ReadCache::PageRequest& page, v1::ShardRequest* request) {
-  v1::ReadRange* asked = request->mutable_read()->add_ranges();
-  asked->mutable_range()->set_begin(page.begin.data(), page.begin.size());
-  asked->mutable_range()->set_end(page.end.data(), page.end.size());
-  asked->set_limit(page.limit);
-  return asked;
-}
-
-using VersionVisitor = absl::FunctionRef<absl::Status(const storage::VersionView&)>;
-
-// A shard with an older program answers with `entries` although it was asked to pack them.
-absl::Status ForEachEntry(const google::protobuf::RepeatedPtrField<v1::ReadEntry>& entries,
-                          const std::string& packed, VersionVisitor visit) {
-  for (const v1::ReadEntry& entry : entries) {
-    GRAPHDB_RETURN_IF_ERROR(visit({entry.key(), Timestamp(entry.version()), false, entry.value()}));
+// A replica that runs an older program could not decode the new kinds of value.
+absl::Status CheckVersion(const graph::PropertyMap& properties, ShardClient& client) {
+  if (!graph::HasTemporalOrPoint(properties) || client.features().temporal_values) {
+    return absl::OkStatus();
   }
-  return storage::ForEachVersion(packed, visit);
+  return absl::FailedPreconditionError(
+      absl::StrCat("temporal values and points can be stored from cluster version ",
+                   shard::VersionWith(&shard::Features::temporal_values), "; ",
+                   shard::UpgradeAdvice(client.HoldsVersion())));
 }
 
-std::vector<size_t> PlacesOf(const std::vector<std::string>& keys) {
-  std::vector<size_t> places(keys.size());
-  std::iota(places.begin(), places.end(), size_t{0});
-  return places;
+absl::Status Validate(const graph::Node& node, ShardClient& client) {
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateNode(node));
+  return CheckVersion(node.properties, client);
 }
 
-std::vector<std::string> NodeKeys(const std::vector<ElementId>& ids) {
-  std::vector<std::string> keys;
-  keys.reserve(ids.size());
-  for (const ElementId id : ids) keys.push_back(storage::NodeKey(id));
-  return keys;
+absl::Status Validate(const graph::Relationship& relationship, ShardClient& client) {
+  GRAPHDB_RETURN_IF_ERROR(graph::ValidateRelationship(relationship));
+  return CheckVersion(relationship.properties, client);
 }
-
-KeyRange AllNodes() { return storage::NodeRange({Slot(0), Slot(kSlotCount - 1)}); }
 
 }  // namespace
 
 DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::TxnId identity,
                                                bool read_only)
-    : manager_(manager),
-      identity_(std::move(identity)),
-      read_only_(read_only),
+    : identity_(std::move(identity)),
       begun_(manager.client().Now()),
-      cache_(GRAPHDB_BUGGIFY("txn.tiny_read_cache") ? kTinyCacheBytes : ReadCache::kBytesMax) {}
-
-// ---- what is touched ----
+      view_(manager, Timestamp(identity_.start_ts()), read_only) {}
 
 // The commit copies the buffer and the read set, so they count twice.
 size_t DistributedTransaction::MemoryBytes() const {
   constexpr size_t kEntryBytes = 128;
-  const size_t hashes = searcher_ != nullptr ? searcher_->hash_bytes() : 0;
-  return 2 * (write_bytes_ + items() * kEntryBytes + hashes);
+  return 2 *
+         (view_.writes.bytes() + view_.items() * kEntryBytes + view_.reads.searches().hash_bytes());
 }
 
-Footprints DistributedTransaction::TakeFootprints() {
-  if (!footprints_.empty()) return std::exchange(footprints_, {});
-  const shard::ShardMap& map = manager_.client().map();
-  footprints_.AddFilters(map, ReadFilters());
-  for (const auto& [begin, end] : read_ranges_) footprints_.AddRange(map, begin, end);
-  for (const std::string& key : read_keys_) footprints_.AddRead(map, key);
-  for (const auto& [key, write] : writes_) footprints_.AddWrite(map, key, !write.value.has_value());
-  return std::exchange(footprints_, {});
+// ---- reads ----
+
+// The choice holds for the whole transaction, so that its cursors keep their meaning.
+bool DistributedTransaction::ShardsCanSearch() {
+  if (!shards_can_search_.has_value()) shards_can_search_ = view_.client().features().indexes;
+  return *shards_can_search_;
 }
 
-absl::Status DistributedTransaction::NoteRead(std::string key) {
-  if (read_only_) return absl::OkStatus();
-  AddReadKey(std::move(key));
-  const size_t limit = LimitOf(manager_.limits().read_keys_max, kOneEntryReadKeys);
-  if (read_keys_.size() - unique_reads_ > limit) return Limit("txn.read_keys_max", limit);
-  return absl::OkStatus();
-}
-
-absl::Status DistributedTransaction::NoteRange(KeyRange range) {
-  if (read_only_) return absl::OkStatus();
-  const auto entry = read_ranges_.try_emplace(std::move(range.begin)).first;
-  if (entry->second < range.end) {
-    std::string before = std::exchange(entry->second, std::move(range.end));
-    if (savepoint_.has_value()) savepoint_->ranges.emplace_back(entry, std::move(before));
-  }
-  const size_t limit = LimitOf(manager_.limits().read_ranges_max, kOneEntryReadRanges);
-  return read_ranges_.size() <= limit ? absl::OkStatus() : Limit("txn.read_ranges_max", limit);
-}
-
-absl::Status DistributedTransaction::Put(std::string key, std::optional<std::string> value,
-                                         bool create) {
-  GRAPHDB_CHECK(!committed_) << "a write after commit";
-  GRAPHDB_CHECK(!read_only_) << "a write of a request that only reads";
-  const TransactionLimits& limits = manager_.limits();
-  const auto [entry, fresh] = writes_.try_emplace(std::move(key));
-  Buffered& buffered = entry->second;
-  if (savepoint_.has_value() && buffered.number <= savepoint_->last_write) {
-    savepoint_->writes.emplace_back(entry, fresh ? std::nullopt : std::optional(buffered));
-    savepoint_->updates += buffered.create || create ? 0 : 1;
-  }
-  if (fresh) write_bytes_ += entry->first.size();
-  write_bytes_ = write_bytes_ - SizeOf(buffered.value) + SizeOf(value);
-  // Created and changed is still created: the check at commit must not be lost.
-  buffered.create = buffered.create || create;
-  buffered.value = std::move(value);
-  buffered.number = ++last_write_;
-  if (fresh || !GRAPHDB_MUTANT("rule-X3.own-rewrites")) NoteWriteForSearches(entry->first);
-  if (GRAPHDB_MUTANT("rule-T8.write-limit")) return absl::OkStatus();
-  const size_t keys_max = LimitOf(limits.write_keys_max, kOneEntryWriteKeys);
-  if (writes_.size() > keys_max) return Limit("txn.write_keys_max", keys_max);
-  const size_t bytes_max = LimitOf(limits.write_bytes_max, kOneEntryWriteBytes);
-  if (write_bytes_ > bytes_max) return Limit("txn.write_bytes_max", bytes_max);
-  return absl::OkStatus();
-}
-
-// ---- reading keys ----
-
-absl::Status DistributedTransaction::TakeKnown(std::vector<std::string>* keys, KeyValues* found) {
-  std::vector<std::string> missing;
-  for (std::string& key : *keys) {
-    const auto own = writes_.find(key);
-    if (own != writes_.end()) {
-      if (own->second.value.has_value()) (*found)[key] = *own->second.value;
-      continue;
-    }
-    GRAPHDB_RETURN_IF_ERROR(NoteRead(key));
-    const std::optional<std::string>* known = cache_.FindKey(key);
-    if (known == nullptr) {
-      missing.push_back(std::move(key));
-    } else if (known->has_value()) {
-      (*found)[std::move(key)] = **known;
+AsyncOr<ElementPage> DistributedTransaction::FindElements(ElementSearch search,
+                                                          std::optional<std::string> cursor) {
+  if (!CanMatch(search)) co_return ElementPage();
+  if (search.values != nullptr && (!cursor.has_value() || KeyLookup::IsCursor(*cursor))) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const auto set, co_await lookup_.KeySetFor(search));
+    if (set.has_value() || cursor.has_value()) {
+      co_return co_await lookup_.Find(set, std::move(search), std::move(cursor));
     }
   }
-  *keys = std::move(missing);
-  return absl::OkStatus();
-}
-
-AsyncOr<DistributedTransaction::KeyValues> DistributedTransaction::Fetch(
-    std::vector<std::string> keys) {
-  KeyValues found;
-  const absl::Status begun = TakeKnown(&keys, &found);
-  if (!begun.ok()) co_return begun;
-  // Each round answers at least one key of every shard it asks.
-  while (!keys.empty()) {
-    const absl::StatusOr<bool> done = co_await FetchRound(&keys, &found);
-    if (!done.ok()) co_return done.status();
+  // No plan searches for relationships before the shards can.
+  if (search.relationships || ShardsCanSearch()) {
+    co_return co_await searcher_.Find(std::move(search), std::move(cursor));
   }
-  co_return found;
-}
-
-AsyncOr<bool> DistributedTransaction::FetchRound(std::vector<std::string>* keys, KeyValues* found) {
-  std::vector<std::string> asked = std::exchange(*keys, {});
-  std::vector<size_t> open = PlacesOf(asked);
-  const KeySink take = [&](size_t place, const absl::string_view* value) {
-    const std::string& key = asked[place];
-    cache_.AddKey(key,
-                  value != nullptr ? &(*found)[key].assign(value->data(), value->size()) : nullptr);
-  };
-  const absl::StatusOr<bool> done = co_await ReadKeys(asked, &open, take);
-  for (const size_t place : open) keys->push_back(std::move(asked[place]));
-  co_return done;
-}
-
-AsyncOr<bool> DistributedTransaction::ReadKeys(const std::vector<std::string>& keys,
-                                               std::vector<size_t>* open, const KeySink& sink) {
-  ShardClient& client = manager_.client();
-  std::map<ShardId, std::vector<size_t>> by_shard;
-  for (const size_t place : *open) {
-    by_shard[client.map().ShardOf(storage::SlotOfKey(keys[place]))].push_back(place);
-  }
-  open->clear();
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
-  for (const auto& [shard, wanted] : by_shard) {
-    v1::ShardRequest request;
-    request.mutable_read()->set_read_ts(identity_.start_ts());
-    request.mutable_read()->set_copied(copied_);
-    request.mutable_read()->set_packed_found(true);
-    request.mutable_read()->set_spare_timestamps(spare_timestamps_);
-    if (!GRAPHDB_MUTANT("rule-T3.spares-for-one-shard")) spare_timestamps_ = 0;
-    for (size_t i = 0; i < std::min(wanted.size(), manager_.limits().keys_per_read); ++i) {
-      request.mutable_read()->add_keys(keys[wanted[i]]);
-    }
-    requests.emplace_back(shard, std::move(request));
-  }
-  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await SendAll(client, std::move(requests));
-  size_t next = 0;
-  for (const auto& entry : by_shard) {
-    const std::vector<size_t>& wanted = entry.second;
-    const absl::StatusOr<v1::ShardResponse>& answer = answers[next++];
-    const absl::Status status = ReadStatus(answer);
-    if (!status.ok()) co_return status;
-    const v1::ReadResponse& read = answer->read();
-    if (read.keys_read() == 0 || read.keys_read() > wanted.size()) {
-      co_return absl::InternalError("a shard answered for no key");
-    }
-    // The entries are in the order of the request, without the keys that do not exist.
-    auto place = wanted.begin();
-    const auto answered = place + read.keys_read();
-    const absl::Status taken =
-        ForEachEntry(read.found(), read.packed_found(), [&](const storage::VersionView& live) {
-          while (place != answered && keys[*place] != live.key) sink(*place++, nullptr);
-          if (place == answered) return absl::InternalError("a shard answered for other keys");
-          sink(*place++, &live.value);
-          return absl::OkStatus();
-        });
-    if (!taken.ok()) co_return taken;
-    while (place != answered) sink(*place++, nullptr);
-    open->insert(open->end(), answered, wanted.end());
-    GRAPHDB_CO_RETURN_IF_ERROR(
-        storage::ForEachVersion(read.packed_holders(), [this](const storage::VersionView& node) {
-          const std::string record(node.value);
-          cache_.AddKey(std::string(node.key), &record);
-          return absl::OkStatus();
-        }));
-  }
-  co_return true;
-}
-
-// ---- reading ranges ----
-
-template <typename Found>
-void DistributedTransaction::Overlay(const KeyRange& range, Found* found) const {
-  for (auto it = writes_.lower_bound(range.begin); it != writes_.end() && it->first < range.end;
-       ++it) {
-    if (it->second.value.has_value()) {
-      (*found)[it->first] = *it->second.value;
-    } else {
-      found->erase(it->first);
-    }
-  }
-}
-
-absl::Status DistributedTransaction::Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
-  job->done = result.resume().empty();
-  const std::string& read_to = job->done ? job->range.end : result.resume();
-  if (job->rest < read_to && !job->unstored) {  // else the answer had no room for it
-    GRAPHDB_RETURN_IF_ERROR(NoteRange({job->range.begin, read_to}));
-  }
-  const auto own = writes_.lower_bound(job->rest);
-  if (result.entries().empty() && (own == writes_.end() || own->first >= read_to)) {
-    job->page = result.packed();
-  } else {
-    absl::btree_map<absl::string_view, absl::string_view> edges;
-    GRAPHDB_RETURN_IF_ERROR(
-        ForEachEntry(result.entries(), result.packed(), [&](const storage::VersionView& edge) {
-          edges.try_emplace(edges.end(), edge.key, edge.value);
-          return absl::OkStatus();
-        }));
-    Overlay({job->rest, read_to}, &edges);
-    for (const auto& [key, value] : edges)
-      storage::PackVersion({key, start_ts(), false, value}, &job->page);
-  }
-  job->rest = result.resume();
-  return absl::OkStatus();
-}
-
-AsyncOr<bool> DistributedTransaction::ScanRound(std::vector<EdgeJob>* jobs, size_t page_max) {
-  ShardClient& client = manager_.client();
-  const auto limit = static_cast<uint32_t>(std::min<size_t>(page_max, UINT32_MAX));
-  std::map<ShardId, std::vector<EdgeJob*>> by_shard;
-  for (EdgeJob& job : *jobs) {
-    job.page.clear();
-    if (job.done) continue;
-    if (const v1::ReadRangeResult* known =
-            job.unstored ? &v1::ReadRangeResult::default_instance()
-                         : cache_.FindPage({job.rest, job.range.end, limit})) {
-      const absl::Status advanced = Advance(*known, &job);
-      if (!advanced.ok()) co_return advanced;
-      continue;
-    }
-    std::vector<EdgeJob*>& of_shard = by_shard[client.map().ShardOf(SlotOfRange(job.range))];
-    if (of_shard.size() < manager_.limits().ranges_per_read) of_shard.push_back(&job);
-  }
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
-  for (const auto& [shard, of_shard] : by_shard) {
-    v1::ShardRequest request;
-    request.mutable_read()->set_read_ts(identity_.start_ts());
-    request.mutable_read()->set_copied(copied_);
-    for (const EdgeJob* job : of_shard) {
-      AskFor({job->rest, job->range.end, limit}, &request)->set_packed(true);
-    }
-    requests.emplace_back(shard, std::move(request));
-  }
-  std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await SendAll(client, std::move(requests));
-  size_t next = 0;
-  for (const auto& [shard, of_shard] : by_shard) {
-    absl::StatusOr<v1::ShardResponse>& answer = answers[next++];
-    const absl::Status status = ReadStatus(answer);
-    if (!status.ok()) co_return status;
-    if (answer->read().ranges_size() != static_cast<int>(of_shard.size())) {
-      co_return absl::InternalError("a shard answered for other ranges");
-    }
-    for (size_t i = 0; i < of_shard.size(); ++i) {
-      v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(static_cast<int>(i));
-      EdgeJob& job = *of_shard[i];
-      const std::string begin = job.rest;
-      const absl::Status advanced = Advance(result, &job);
-      if (!advanced.ok()) co_return advanced;
-      cache_.AddPage({begin, job.range.end, limit}, std::move(result));
-    }
-  }
-  co_return std::any_of(jobs->begin(), jobs->end(), [](const EdgeJob& job) { return !job.done; });
-}
-
-AsyncOr<ElementPage> DistributedTransaction::ScanNodes(std::string label,
-                                                       std::optional<std::string> cursor) {
-  ShardClient& client = manager_.client();
-  // The cursor is the logical key to go on at.
-  const std::string begin = cursor.has_value() ? *cursor : AllNodes().begin;
-  if (begin.size() < storage::kKeyHeadBytes + 2) {
-    co_return absl::InvalidArgumentError("not a cursor of ScanNodes");
-  }
-  const Slot first = storage::SlotOfKey(begin);
-  const ShardId shard = client.map().ShardOf(first);
-  Slot last = first;
-  for (const shard::SlotSpan& span : client.map().Entry(shard).slots) {
-    if (span.Contains(first)) last = span.last;
-  }
-  const KeyRange range{begin, storage::NodeRange({first, last}).end};
-  const ReadCache::PageRequest asked{range.begin, range.end, manager_.limits().page_nodes_max};
-  if (const v1::ReadRangeResult* known = cache_.FindPage(asked)) {
-    co_return NodesOf(*known, range, label);
-  }
-  v1::ShardRequest request;
-  request.mutable_read()->set_read_ts(identity_.start_ts());
-  request.mutable_read()->set_copied(copied_);
-  AskFor(asked, &request);
-  absl::StatusOr<v1::ShardResponse> answer = co_await client.Send(shard, std::move(request));
-  const absl::Status status = ReadStatus(answer);
-  if (!status.ok()) co_return status;
-  if (answer->read().ranges_size() != 1) co_return absl::InternalError("no range in the answer");
-  v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(0);
-  absl::StatusOr<ElementPage> page = NodesOf(result, range, label);
-  cache_.AddPage(asked, std::move(result));
+  if (search.ordered) co_return absl::AbortedError("the shards have no indexes yet");
+  GRAPHDB_CO_ASSIGN_OR_RETURN(ElementPage page,
+                              co_await ScanNodes(search.label, std::move(cursor)));
+  const v1::NodeFilter filter = FilterOf(search);
+  std::erase_if(page.nodes, [&](const graph::Node& node) { return !shard::Matches(filter, node); });
   co_return page;
 }
 
-absl::StatusOr<ElementPage> DistributedTransaction::NodesOf(const v1::ReadRangeResult& result,
-                                                            KeyRange range,
-                                                            absl::string_view label) {
-  if (!result.resume().empty()) range.end = result.resume();
-  absl::btree_map<absl::string_view, absl::string_view> found;
-  for (const v1::ReadEntry& entry : result.entries()) {
-    found.try_emplace(found.end(), entry.key(), entry.value());
+AsyncOr<ReducedPage> DistributedTransaction::ReduceNodes(ElementSearch search, std::string program,
+                                                         std::optional<std::string> cursor) {
+  GRAPHDB_CHECK(!has_writes() && !search.ordered && !(search.expands && validates_reads()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto set, co_await lookup_.KeySetFor(search));
+  const bool by_keys = cursor.has_value() ? KeyLookup::IsCursor(*cursor) : set.has_value();
+  // Both ways of searching have the same cursors, so the version may rise between two pages.
+  const bool runs = !search.expands || view_.client().features().unique_keys;
+  if (CanMatch(search) && ShardsCanSearch() && !by_keys && runs) {
+    co_return co_await searcher_.Reduce(std::move(search), std::move(program), std::move(cursor));
   }
-  Overlay(range, &found);
-  ElementPage page;
-  if (range.end != AllNodes().end) page.next = range.end;
-  GRAPHDB_RETURN_IF_ERROR(NoteRange(std::move(range)));
-  page.nodes.reserve(found.size());
-  for (const auto& [key, value] : found) {
-    if (!label.empty()) {
-      GRAPHDB_ASSIGN_OR_RETURN(const bool wanted, graph::NodeHasLabel(value, label));
-      if (!wanted) continue;
-    }
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
-    GRAPHDB_ASSIGN_OR_RETURN(graph::Node node, graph::DecodeNode(parsed.node, value));
-    page.nodes.push_back(std::move(node));
-  }
-  return page;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(ElementPage page,
+                              co_await FindElements(std::move(search), std::move(cursor)));
+  ReducedPage reduced{{}, std::move(page.next)};
+  if (page.nodes.empty()) co_return reduced;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(reduced.outputs.emplace_back(),
+                              view_.client().RunProgram(program, std::move(page.nodes)));
+  co_return reduced;
 }
 
-// ---- elements ----
-
-AsyncOr<std::vector<std::optional<graph::Node>>> DistributedTransaction::GetNodes(
-    std::vector<ElementId> ids) {
-  const absl::StatusOr<KeyValues> found = co_await Fetch(NodeKeys(ids));
-  if (!found.ok()) co_return found.status();
-  std::vector<std::optional<graph::Node>> out;
-  out.reserve(ids.size());
-  for (const ElementId id : ids) {
-    const std::string* const record = found->Find(storage::NodeKey(id));
-    if (record == nullptr) {
-      out.push_back(std::nullopt);
-      continue;
-    }
-    absl::StatusOr<graph::Node> node = graph::DecodeNode(id, *record);
-    if (!node.ok()) co_return node.status();
-    out.push_back(*std::move(node));
-  }
-  co_return out;
+AsyncOr<std::optional<uint64_t>> DistributedTransaction::Count(CountSpec spec) {
+  // A count cannot be validated, and the follower of a migration maintains none.
+  if (validates_reads() || view_.snapshot.copied() || !ShardsCanSearch()) co_return std::nullopt;
+  co_return co_await searcher_.Count(std::move(spec));
 }
 
-AsyncOr<std::vector<std::string>> DistributedTransaction::GetNodeRecords(
-    std::vector<ElementId> ids) {
-  const std::vector<std::string> keys = NodeKeys(ids);
-  std::vector<std::string> records(ids.size());
-  // Many nodes would only fill the cache, and a read-only transaction has nothing to note.
-  if (read_only_ && (ids.size() > kCachedNodesMax() || GRAPHDB_BUGGIFY("txn.nodes_bypass_cache"))) {
-    const KeySink take = [&](size_t place, const absl::string_view* value) {
-      if (value != nullptr) records[place].assign(value->data(), value->size());
-    };
-    for (std::vector<size_t> open = PlacesOf(keys); !open.empty();) {
-      const absl::StatusOr<bool> done = co_await ReadKeys(keys, &open, take);
-      if (!done.ok()) co_return done.status();
-    }
-    co_return records;
+AsyncOr<std::optional<graph::IndexDefinition>> DistributedTransaction::FindIndex(std::string name) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await keys_.LoadSchema());
+  for (const v1::SchemaIndex& index : keys_.schema().indexes()) {
+    if (index.definition().name() == name) co_return graph::FromProto(index.definition());
   }
-  const absl::StatusOr<KeyValues> found = co_await Fetch(keys);
-  if (!found.ok()) co_return found.status();
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (const std::string* const record = found->Find(keys[i])) records[i] = *record;
-  }
-  co_return records;
+  co_return std::nullopt;
 }
 
-AsyncOr<std::vector<std::optional<graph::Relationship>>> DistributedTransaction::GetRelationships(
-    std::vector<RelationshipId> ids) {
-  std::vector<std::string> keys;
-  for (const RelationshipId id : ids) keys.push_back(storage::RelationshipKey(id));
-  const absl::StatusOr<KeyValues> records = co_await Fetch(std::move(keys));
-  if (!records.ok()) co_return records.status();
-  std::vector<std::optional<graph::Relationship>> out(ids.size());
-  std::vector<std::string> out_keys;
+AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
+                                                           std::optional<std::string> cursor) {
+  return SearchTerms(view_, searcher_, std::move(search), std::move(cursor));
+}
+
+AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch search,
+                                                              std::optional<std::string> cursor) {
+  return SearchVectors(view_, searcher_, std::move(search), std::move(cursor));
+}
+
+AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink sink) {
+  return ExpandIn(view_, std::move(spec), std::move(sink));
+}
+
+// ---- writes ----
+
+AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
+  if (node.id.value() == 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(node.id, co_await ids_.ForNode(node));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(Validate(node, view_.client()));
+  std::string key = storage::NodeKey(node.id);
+  const WriteBuffer::Write* const own = view_.writes.Find(key);
+  if (own != nullptr && own->value.has_value()) {
+    // The check at commit sees the last write of the key only.
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("node ", node.id.value(), " exists already"));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(view_.writes.Put(std::move(key), graph::EncodeNode(node), true));
+  co_return node.id;
+}
+
+AsyncOr<RelationshipId> DistributedTransaction::CreateRelationship(
+    graph::Relationship relationship) {
+  if (relationship.id.value() == 0) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(relationship.id, co_await ids_.ForRelationship(relationship.start));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(Validate(relationship, view_.client()));
+  const graph::RelationshipEnds ends{relationship.type, relationship.start, relationship.end};
+  WriteBuffer& writes = view_.writes;
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      writes.Put(storage::RelationshipKey(relationship.id), graph::EncodeEnds(ends), true));
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      writes.Put(storage::OutKey(relationship),
+                 graph::EncodeRelationshipProperties(relationship.properties), true));
+  GRAPHDB_CO_RETURN_IF_ERROR(writes.Put(storage::InKey(relationship), std::string(), true));
+  co_return relationship.id;
+}
+
+AsyncOr<bool> DistributedTransaction::UpdateNode(graph::Node node) {
+  GRAPHDB_CO_RETURN_IF_ERROR(Validate(node, view_.client()));
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      view_.writes.Put(storage::NodeKey(node.id), graph::EncodeNode(node), false));
+  co_return true;
+}
+
+AsyncOr<bool> DistributedTransaction::UpdateRelationship(graph::Relationship relationship) {
+  GRAPHDB_CO_RETURN_IF_ERROR(Validate(relationship, view_.client()));
+  GRAPHDB_CO_RETURN_IF_ERROR(
+      view_.writes.Put(storage::OutKey(relationship),
+                       graph::EncodeRelationshipProperties(relationship.properties), false));
+  co_return true;
+}
+
+AsyncOr<bool> DistributedTransaction::DeleteNode(ElementId id) {
+  if (view_.pacer.StepIsOver()) co_await view_.pacer.Yield();
+  GRAPHDB_CO_RETURN_IF_ERROR(view_.writes.Put(storage::NodeKey(id), std::nullopt, false));
+  co_return true;
+}
+
+// Rule T8 for a relationship that this transaction made and takes away again: no
+// shard gets its halves, so nobody else would miss its nodes. One that has been deleted since
+// was there.
+Task<absl::Status> DistributedTransaction::CheckOwnEnds(graph::Relationship relationship,
+                                                        uint64_t made) {
+  std::vector<ElementId> ids;
+  for (const ElementId id : {relationship.start, relationship.end}) {
+    const WriteBuffer::Write* const own = view_.writes.Find(storage::NodeKey(id));
+    if (own == nullptr || own->value.has_value() || own->number < made) ids.push_back(id);
+  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const auto ends, co_await GetNodes(ids));
   for (size_t i = 0; i < ids.size(); ++i) {
-    const std::string* const record = records->Find(storage::RelationshipKey(ids[i]));
-    if (record == nullptr) continue;
-    absl::StatusOr<graph::RelationshipEnds> ends = graph::DecodeEnds(*record);
-    if (!ends.ok()) co_return ends.status();
-    out[i] = graph::Relationship{ids[i], ends->type, ends->start, ends->end, {}};
-    out_keys.push_back(storage::OutKey(*out[i]));
+    if (ends[i].has_value()) continue;
+    co_return absl::FailedPreconditionError(
+        absl::StrCat("node ", ids[i].value(), " does not exist"));
   }
-  const absl::StatusOr<KeyValues> properties = co_await Fetch(std::move(out_keys));
-  if (!properties.ok()) co_return properties.status();
-  for (std::optional<graph::Relationship>& relationship : out) {
-    if (!relationship.has_value()) continue;
-    const std::string* const entry = properties->Find(storage::OutKey(*relationship));
-    if (entry == nullptr) {
-      co_return absl::DataLossError(
-          absl::StrCat("relationship ", relationship->id.value(), " has a record and no out edge"));
-    }
-    absl::StatusOr<graph::PropertyMap> map = graph::DecodeRelationshipProperties(*entry);
-    if (!map.ok()) co_return map.status();
-    relationship->properties = *std::move(map);
+  co_return absl::OkStatus();
+}
+
+AsyncOr<bool> DistributedTransaction::DeleteRelationship(graph::Relationship relationship) {
+  if (view_.pacer.StepIsOver()) co_await view_.pacer.Yield();
+  WriteBuffer& writes = view_.writes;
+  std::string by_id = storage::RelationshipKey(relationship.id);
+  const WriteBuffer::Write* const own = writes.Find(by_id);
+  const bool made_here = own != nullptr && own->create && own->value.has_value();
+  if (made_here && !GRAPHDB_MUTANT("rule-T8.taken-away-again")) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckOwnEnds(relationship, own->number));
   }
-  co_return out;
+  GRAPHDB_CO_RETURN_IF_ERROR(writes.Put(storage::OutKey(relationship), std::nullopt, false));
+  if (!GRAPHDB_MUTANT("rule-T8.both-halves")) {
+    GRAPHDB_CO_RETURN_IF_ERROR(writes.Put(storage::InKey(relationship), std::nullopt, false));
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(writes.Put(std::move(by_id), std::nullopt, false));
+  co_return true;
+}
+
+// ---- steps of an explicit transaction (rule T11) ----
+
+void DistributedTransaction::SetSavepoint() {
+  view_.writes.SetSavepoint();
+  view_.reads.SetSavepoint();
+  ids_.SetSavepoint();
+}
+
+void DistributedTransaction::ReleaseSavepoint() {
+  view_.writes.ReleaseSavepoint();
+  view_.reads.ReleaseSavepoint();
+}
+
+Task<void> DistributedTransaction::UndoStep() {
+  GRAPHDB_COVER("txn.step_undone");
+  co_await view_.writes.UndoStep(view_.pacer);
+  co_await view_.reads.UndoStep(view_.pacer);
+  ids_.UndoStep();
+}
+
+Task<bool> DistributedTransaction::IsUnchangedAt(Timestamp to) {
+  if (view_.items() > 2 * view_.limits().one_shard_keys) co_return false;
+  if (view_.reads.searches().hash_bytes() > view_.limits().piece_bytes) co_return false;
+  // Nobody writes the keys of a removed set, so they would seem unchanged.
+  if (view_.reads.has_unique_keys()) {
+    const absl::Status loaded = co_await keys_.LoadSchema();
+    if (!loaded.ok() || start_ts().value() < keys_.schema().keys_removed_at()) co_return false;
+  }
+  const ShardAnswers answers = co_await SendAll(view_.client(), RefreshRequests(view_, to));
+  co_return std::all_of(answers.begin(), answers.end(), [](const auto& answer) {
+    return ReadStatus(answer).ok() && answer->read().unchanged();
+  });
+}
+
+Task<bool> DistributedTransaction::MoveTo(TimestampBlock block) {
+  if (!GRAPHDB_MUTANT("rule-T11.refreshes-reads")) {
+    const bool unchanged = co_await IsUnchangedAt(block.first);
+    if (!unchanged) co_return false;
+  }
+  GRAPHDB_COVER("txn.refreshed");
+  identity_.set_start_ts(block.first.value());
+  view_.snapshot.SetTimestamps(block);
+  keys_.ForgetSchema();
+  // The check of constraints needs the earlier images of what is updated, which were just verified.
+  ReadCache& cache = view_.snapshot.cache();
+  std::vector<std::pair<std::string, std::string>> images;
+  for (const auto& [key, write] : view_.writes.entries()) {
+    const std::optional<std::string>* const known = write.create ? nullptr : cache.FindKey(key);
+    if (known != nullptr && known->has_value()) images.emplace_back(key, **known);
+  }
+  if (!GRAPHDB_MUTANT("rule-T11.clears-cache")) cache.Clear();
+  for (const auto& [key, record] : images) cache.AddKey(key, &record);
+  co_return true;
+}
+
+Footprints DistributedTransaction::TakeFootprints() {
+  return footprints_.empty() ? FootprintsOf(view_) : std::exchange(footprints_, {});
+}
+
+// ---- commit ----
+
+AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
+  GRAPHDB_CHECK(!committed_) << "committed twice";
+  committed_ = true;
+  view_.writes.Seal();
+  if (view_.writes.entries().empty()) {
+    decision_.state = CommitState::kCommitted;
+    decision_.commit_ts = start_ts();
+    co_return CommitOutcome{start_ts()};
+  }
+  const absl::Status allowed = co_await CheckConstraints(*this, view_, keys_);
+  if (absl::IsFailedPrecondition(allowed)) GRAPHDB_CO_RETURN_IF_ERROR(co_await ids_.CheckUnused());
+  GRAPHDB_CO_RETURN_IF_ERROR(allowed);
+
+  // The first write's slot is the home (rule T6).
+  const Slot home = storage::SlotOfKey(first_written_key());
+  identity_.set_home_slot(home.value());
+  v1::TxnPart common;
+  common.set_schema_revision(keys_.schema().revision());
+  common.set_priority(priority_.value_or(0));
+  common.set_builds_keys(builds_keys_);
+  CommitParts cut;
+  if (NeedsPieces(view_)) {
+    cut = co_await PartsInPieces(view_, home, common, priority_ ? &footprints_ : nullptr);
+  } else {
+    cut = PartsOf(view_, home, common);
+  }
+  in_pieces_ = !cut.parts[cut.home].pieces.empty();
+  GRAPHDB_CO_RETURN_IF_ERROR(CheckSizes(cut, result_.size(), view_.limits().commit_bytes_max));
+  GRAPHDB_CO_RETURN_IF_ERROR(guard_.Check(view_.client().Now()));
+
+  CommitOptions options = view_.manager.commit_options();
+  options.spare_timestamps = view_.snapshot.spare_timestamps();
+  CommitDecision decided = co_await RunCommit(view_.client(), identity_, std::move(cut.parts),
+                                              cut.home, result_, options, guard_);
+  decision_ = std::move(decided);
+  if (decision_.state == CommitState::kCommitted) co_return CommitOutcome{decision_.commit_ts};
+  co_return co_await ExplainDecision();
+}
+
+Task<absl::Status> DistributedTransaction::ExplainDecision() {
+  switch (decision_.state) {
+    case CommitState::kTooOld:
+      co_return TooOld();
+    case CommitState::kRefused:
+    case CommitState::kConflict:
+      co_return absl::AbortedError(
+          absl::StrCat("conflict: ", decision_.message, keys_.DescribeKey(decision_.key)));
+    case CommitState::kKeyTaken:
+    case CommitState::kConstraint:
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await ids_.CheckUnused());
+      if (decision_.state == CommitState::kKeyTaken) co_return co_await keys_.ExplainTakenKey();
+      co_return absl::FailedPreconditionError(decision_.message);
+    case CommitState::kLimit:
+      co_return absl::ResourceExhaustedError(decision_.message);
+    case CommitState::kReadOnly:
+      co_return WritesDisabledError(decision_.message);
+    case CommitState::kMoved:
+      co_return MovedError();
+    case CommitState::kUnavailable:
+      co_return absl::UnavailableError(decision_.message);
+    case CommitState::kCancelled:
+      co_return guard_.Check(view_.client().Now());
+    case CommitState::kFenced:
+      co_return absl::UnknownError("a newer attempt of this request has taken over");
+    case CommitState::kCommitted:
+    case CommitState::kUnknown:
+      break;
+  }
+  co_return absl::UnknownError(absl::StrCat("outcome unknown: ", decision_.message));
+}
+
+// Another run would take as long, but where the start timestamp was late in coming.
+absl::Status DistributedTransaction::TooOld() const {
+  const Duration life = MayCut(view_.client()) ? view_.limits().kept_life : view_.limits().life;
+  const Duration took = view_.client().Now() - begun_;
+  if (took < life) return absl::AbortedError(absl::StrCat("conflict: ", decision_.message));
+  return absl::ResourceExhaustedError(
+      absl::StrCat("limit txn.life (", life.milliseconds(), " ms) is exceeded: it took ",
+                   took.milliseconds(), " ms; use smaller transactions"));
 }
 
 }  // namespace graphdb::txn

@@ -11,15 +11,11 @@
 #include "core/shard/index/entries.h"
 #include "core/shard/index/search.h"
 #include "core/shard/node_filter.h"
-#include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
 
 namespace graphdb::txn {
 namespace {
 
-// Of one filter in a commit. Beyond it, neighboring ranges are joined.
-constexpr Threshold kFilterBytesMax{"filter-bytes", 256u << 10};
-constexpr size_t kTinyFilterBytes = 32;
 // A small page would cost a round trip for each few nodes that the caller rejects.
 constexpr Threshold kPageNodesMin{"search-page-nodes", 16};
 constexpr Threshold kOwnNodesPerStep{"own-step-nodes", 2'000};
@@ -50,115 +46,43 @@ void SortByValues(const std::vector<std::string>& properties, std::vector<graph:
   *nodes = std::move(sorted);
 }
 
-size_t BytesOf(const std::vector<graph::IndexRange>& ranges) {
-  size_t bytes = 0;
-  for (const graph::IndexRange& range : ranges) bytes += range.begin.size() + range.end.size();
-  return bytes;
-}
-
-std::vector<graph::IndexRange> Coarsen(std::vector<graph::IndexRange> ranges, size_t bytes_max) {
-  ranges = graph::Normalize(std::move(ranges));
-  while (ranges.size() > 1 && BytesOf(ranges) > bytes_max) {
-    std::vector<graph::IndexRange> joined;
-    for (size_t i = 0; i < ranges.size(); i += 2) {
-      joined.push_back({ranges[i].begin, ranges[std::min(i + 1, ranges.size() - 1)].end});
-    }
-    ranges = std::move(joined);
-  }
-  return ranges;
-}
-
 }  // namespace
 
-v1::NodeFilter FilterOf(const ElementSearch& search) {
-  v1::NodeFilter filter;
-  filter.set_label(search.label);
-  filter.set_relationships(search.relationships);
-  for (const std::string& name : search.properties) filter.add_properties(name);
-  if (search.properties.empty()) return filter;
-  for (graph::IndexRange& range : graph::Normalize(search.ranges)) {
-    v1::KeyRange* const added = filter.add_ranges();
-    added->set_begin(std::move(range.begin));
-    added->set_end(std::move(range.end));
-  }
-  return filter;
+// The form of the filters is chosen once, at the first search.
+void ElementSearcher::Start() {
+  SearchFilters& filters = view_.reads.searches();
+  if (filters.started()) return;
+  constexpr size_t kFiltersPerPiece = 4;
+  const size_t hashes_max = view_.limits().piece_bytes / kFiltersPerPiece / sizeof(uint64_t);
+  filters.Start(client_.features().unique_keys ? std::max<size_t>(1, hashes_max) : 0);
+  view_.writes.ReportTo(&own_);
 }
 
 void ElementSearcher::Remember(const ElementSearch& search) {
-  Searched& searched = recent_[{search.relationships, search.label, search.properties}];
-  if (search.values != nullptr && options_.hashes_max > 0) {
-    for (const graph::ExactValue& value : *search.values) {
-      hashes_ += searched.hashes.insert(shard::HashOfIndexKey(value.range.begin)).second ? 1 : 0;
-    }
-    return;
-  }
-  AddRanges(search.ranges, &searched);
+  Start();
+  if (view_.reads.validated()) view_.reads.searches().Remember(search);
 }
 
-void ElementSearcher::AddRanges(const std::vector<graph::IndexRange>& ranges, Searched* searched) {
-  searched->ranges.insert(searched->ranges.end(), ranges.begin(), ranges.end());
-  if (searched->ranges.size() > 2 * searched->normalized + kFilterBytesMax() / 16) {
-    searched->ranges = Coarsen(std::move(searched->ranges), kFilterBytesMax());
-    searched->normalized = searched->ranges.size();
-  }
-}
-
-void ElementSearcher::KeepRecent() {
-  kept_.merge(recent_);  // leaves the subjects that both have
-  for (auto& [what, recent] : recent_) {
-    Searched& kept = kept_[what];
-    if (kept.hashes.size() < recent.hashes.size()) kept.hashes.swap(recent.hashes);
-    for (const uint64_t hash : recent.hashes) hashes_ -= kept.hashes.insert(hash).second ? 0 : 1;
-    AddRanges(recent.ranges, &kept);
-  }
-  recent_.clear();
-}
-
-void ElementSearcher::ForgetRecent() {
-  for (const auto& [what, recent] : recent_) hashes_ -= recent.hashes.size();
-  recent_.clear();
+const std::string* ElementSearcher::OwnRecord(const std::string& key) const {
+  const WriteBuffer::Write* const own = view_.writes.Find(key);
+  return own != nullptr ? own->record() : nullptr;
 }
 
 v1::ReadRequest ElementSearcher::Begin(const ElementSearch& search, bool first_page) {
-  if (first_page && options_.remembers) Remember(search);
-  v1::ReadRequest read = options_.read;
+  Start();
+  if (first_page) Remember(search);
+  v1::ReadRequest read = view_.snapshot.NewRead();
   v1::SearchNodes& request = *read.mutable_search();
   *request.mutable_filter() = FilterOf(search);
   request.set_ordered(search.ordered);
   request.set_substring(search.substring);
   if (!search.lacking.empty()) request.set_lacking(search.lacking);
   request.set_limit(static_cast<uint32_t>(
-      std::min<size_t>(std::max(search.enough, kPageNodesMin()), options_.page_nodes_max)));
+      std::min<size_t>(std::max(search.enough, kPageNodesMin()), view_.limits().page_nodes_max)));
   // The caller holds the pages of all shards, and decodes one at a time.
   const size_t bytes = search.page_bytes / (client_.map().shards().size() + kDecodedBytesPerByte);
   if (bytes <= UINT32_MAX) request.set_bytes_max(static_cast<uint32_t>(std::max<size_t>(bytes, 1)));
   return read;
-}
-
-std::vector<v1::NodeFilter> ElementSearcher::Filters() const {
-  std::vector<v1::NodeFilter> filters = FiltersOf(kept_);
-  for (v1::NodeFilter& filter : FiltersOf(recent_)) filters.push_back(std::move(filter));
-  return filters;
-}
-
-std::vector<v1::NodeFilter> ElementSearcher::FiltersOf(const Searches& searches) const {
-  std::vector<v1::NodeFilter> filters;
-  for (const auto& [what, searched] : searches) {
-    ElementSearch all;
-    std::tie(all.relationships, all.label, all.properties) = what;
-    const size_t bytes_max = GRAPHDB_BUGGIFY("txn.coarse_filters")
-                                 ? kTinyFilterBytes
-                                 : kFilterBytesMax() / (kept_.size() + recent_.size());
-    const v1::NodeFilter bare = FilterOf(all);
-    all.ranges = Coarsen(searched.ranges, bytes_max);
-    if (searched.hashes.empty() || !all.ranges.empty()) filters.push_back(FilterOf(all));
-    size_t taken = 0;
-    for (const uint64_t hash : searched.hashes) {
-      if (taken++ % options_.hashes_max == 0) filters.push_back(bare);
-      filters.back().add_hashes(hash);
-    }
-  }
-  return filters;
 }
 
 absl::StatusOr<PartCursors> ElementSearcher::CursorsOf(
@@ -171,8 +95,9 @@ absl::Status ElementSearcher::AddStored(const PartResults& results, ElementPage*
     for (const v1::ReadEntry& entry : result.nodes()) {
       const std::string& key = entry.key();
       GRAPHDB_RETURN_IF_ERROR(storage::LogicalKeyLength(key).status());
-      if (own_.any(shard::IsEdgeKey(key)) && options_.buffer(key).has_value()) continue;
-      options_.seen(key, entry.value());
+      if (own_.any(shard::IsEdgeKey(key)) && view_.writes.Find(key) != nullptr) continue;
+      if (view_.reads.validated()) view_.snapshot.cache().AddKey(key, &entry.value());
+      view_.reads.NoteSeen(key);
       GRAPHDB_ASSIGN_OR_RETURN(graph::Node element, shard::DecodeElement(key, entry.value()));
       GRAPHDB_RETURN_IF_ERROR(AddToPage(key, std::move(element), page));
     }
@@ -183,30 +108,26 @@ absl::Status ElementSearcher::AddStored(const PartResults& results, ElementPage*
 absl::Status ElementSearcher::AddOwn(const v1::NodeFilter& filter, OwnElements::Wanted wanted,
                                      ElementPage* page) {
   if (GRAPHDB_MUTANT("rule-X3.own-writes")) return absl::OkStatus();
-  const auto lookup = [this](const std::string& key) {
-    return options_.buffer(key).value_or(nullptr);
-  };
+  const auto lookup = [this](const std::string& key) { return OwnRecord(key); };
   return own_.Find(filter, lookup, wanted, page);
 }
 
-AsyncOr<bool> ElementSearcher::IndexOwn(const v1::NodeFilter& filter) {
-  const auto lookup = [this](const std::string& key) {
-    return options_.buffer(key).value_or(nullptr);
-  };
+Task<absl::Status> ElementSearcher::IndexOwn(const v1::NodeFilter& filter) {
+  const auto lookup = [this](const std::string& key) { return OwnRecord(key); };
   for (bool indexed = false; !indexed;) {
     const size_t nodes_max = GRAPHDB_BUGGIFY("txn.own_nodes_in_steps") ? 1 : kOwnNodesPerStep();
     GRAPHDB_CO_ASSIGN_OR_RETURN(indexed, own_.CatchUp(filter, lookup, nodes_max));
     if (!indexed) co_await client_.Sleep(Duration());
   }
-  co_return true;
+  co_return absl::OkStatus();
 }
 
-AsyncOr<bool> ElementSearcher::FindOwn(const ElementSearch& search, ElementPage* page) {
+Task<absl::Status> ElementSearcher::FindOwn(const ElementSearch& search, ElementPage* page) {
+  Start();
   const v1::NodeFilter filter = FilterOf(search);
-  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await IndexOwn(filter));
   const auto any = [](absl::string_view, absl::string_view) { return true; };
-  GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(filter, any, page));
-  co_return true;
+  co_return AddOwn(filter, any, page);
 }
 
 AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
@@ -215,7 +136,7 @@ AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
   const v1::NodeFilter& filter = read.search().filter();
   ElementPage page;
   if (!search.properties.empty() && filter.ranges().empty()) co_return page;
-  GRAPHDB_CO_RETURN_IF_ERROR((co_await IndexOwn(filter)).status());
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await IndexOwn(filter));
   if (search.ordered) {
     if (search.descending && !client_.features().integrity) {
       co_return absl::NotFoundError("the shards cannot read an index in descending order yet");
@@ -285,15 +206,14 @@ AsyncOr<ReducedPage> ElementSearcher::Reduce(ElementSearch search, std::string p
 
 AsyncOr<std::optional<uint64_t>> ElementSearcher::Count(CountSpec spec) {
   v1::ShardRequest request;
-  *request.mutable_read() = options_.read;
+  *request.mutable_read() = view_.snapshot.NewRead();
   v1::CountElements* const wanted = request.mutable_read()->add_counts();
   wanted->set_relationships(spec.relationships);
   wanted->set_name(spec.name);
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  ShardRequests requests;
   for (const shard::ShardEntry& entry : client_.map().shards())
     requests.emplace_back(entry.shard, request);
-  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await SendAll(client_, std::move(requests));
+  const ShardAnswers answers = co_await SendAll(client_, std::move(requests));
   uint64_t sum = 0;
   for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
     if (const absl::Status status = ReadStatus(answer); !status.ok()) co_return status;

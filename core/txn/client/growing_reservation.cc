@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
-#include "core/txn/client/distributed_transaction.h"
 
 namespace graphdb::txn {
 namespace {
@@ -93,15 +92,14 @@ Task<GrowingReservation::Turn> GrowingReservation::Add(Request request) {
   for (const auto& [shard, take] : asks) pending.insert(shard);
   Turn turn;
   while (!pending.empty() && !request.gives_up()) {
-    std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+    ShardRequests requests;
     for (auto& [shard, ask] : asks) {
       ask.set_since(request.start_ts.value());
       if (!granted_.empty() && gives_way) ask.set_impatience(v1::Reserve::BEHIND_OLDER);
       if (asks.size() > 1) ask.set_impatience(v1::Reserve::ALWAYS);
       requests.emplace_back(shard, Number(std::move(ask)));
     }
-    const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-        co_await SendAll(client_, std::move(requests));
+    const ShardAnswers answers = co_await SendAll(client_, std::move(requests));
     std::optional<ShardId> blocked;
     bool behind_older = false;
     auto answer = answers.begin();

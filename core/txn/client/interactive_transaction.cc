@@ -7,6 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
+#include "core/txn/client/touched_data.h"
 
 namespace graphdb::txn {
 namespace {
@@ -99,11 +100,11 @@ Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
   txn_->SetSavepoint();
   absl::Status status = co_await step.run(*txn_);
   if (!status.ok() || !step.may_repeat()) co_return status;
-  std::vector<std::string> keys = txn_->KeysOfStep();
+  std::vector<std::string> keys = KeysOfStep(txn_->view());
   const ContentionHistory::WriterRef rival = FindRival(keys);
-  const bool on_trial = txn_->updates_of_step() > 0 && history_.IsOnTrial(step.shape, Now());
-  const bool needs_turn =
-      rival != nullptr || step.contended || txn_->updates_of_step() >= kLargeStepUpdates();
+  const size_t updates = txn_->view().writes.step().updates;
+  const bool on_trial = updates > 0 && history_.IsOnTrial(step.shape, Now());
+  const bool needs_turn = rival != nullptr || step.contended || updates >= kLargeStepUpdates();
   if (rival != nullptr) {
     history_.Mark(step.shape, Duration(), Now());
     co_await AwaitRival(rival, *step.control);
@@ -113,8 +114,9 @@ Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
   }
   for (uint32_t turns = 0; turns < kTurnsPerStepMax; ++turns) {
     const bool all = LacksReservation();
-    const Turn turn = co_await TakeTurn(all ? txn_->TakeFootprints() : txn_->FootprintsOfStep(),
-                                        *step.control, /*on_trial=*/!needs_turn);
+    const Turn turn =
+        co_await TakeTurn(all ? txn_->TakeFootprints() : FootprintsOfStep(txn_->view()),
+                          *step.control, /*on_trial=*/!needs_turn);
     if (turns == 0) history_.NoteTurn(step.shape, turn.changed, Now());
     const bool changed = turn.changed || (turns == 0 && GRAPHDB_BUGGIFY("txn.turn_finds_change"));
     if (!turn.granted || !changed) break;
@@ -163,7 +165,7 @@ Task<void> InteractiveTransaction::AwaitRival(ContentionHistory::WriterRef rival
 
 bool InteractiveTransaction::LacksReservation() const {
   return (lapsed_ || writer_->has_rival) && reservation_ == nullptr &&
-         txn_->items() <= Footprints::kItemsMax;
+         txn_->view().items() <= Footprints::kItemsMax;
 }
 
 Task<InteractiveTransaction::Turn> InteractiveTransaction::TakeTurn(Footprints footprints,

@@ -6,7 +6,6 @@
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/storage/keys.h"
-#include "core/txn/client/distributed_transaction.h"
 #include "core/txn/commit/piece_cutter.h"
 
 namespace graphdb::txn {
@@ -107,7 +106,7 @@ Task<void> Lease::KeepRenewing(ShardClient& client, std::shared_ptr<const State>
 Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_up) {
   GRAPHDB_COVER("txn.reserves");
   ++takes_;
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  ShardRequests requests;
   std::vector<ShardId> asked;
   for (auto& [shard, footprint] : footprints.shards()) {
     v1::ShardRequest request = RequestOf(lease_.priority(), v1::Reserve::TAKE);
@@ -120,8 +119,7 @@ Task<bool> Reservation::Take(Footprints footprints, std::function<bool()> gives_
     lease_.Add(shard);
   }
   while (!asked.empty() && !gives_up()) {
-    const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-        co_await SendAll(client_, std::exchange(requests, {}));
+    const ShardAnswers answers = co_await SendAll(client_, std::exchange(requests, {}));
     const std::vector<ShardId> shards = std::exchange(asked, {});
     for (size_t i = 0; i < shards.size(); ++i) {
       if (!answers[i].ok() || answers[i]->reserve().blocked_by().empty()) continue;

@@ -5,7 +5,6 @@
 
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
-#include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/read_status.h"
 
 namespace graphdb::txn {
@@ -62,15 +61,14 @@ ShardId PlaceShare(const shard::ShardMap& map, size_t parts_per_shard, uint16_t 
 
 AsyncOr<PartResults> AskParts(ShardClient& client, const v1::ReadRequest& read, PartCursors cursors,
                               PlacePart place) {
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  ShardRequests requests;
   for (const auto& [part, from] : cursors) {
     auto& [shard, request] = requests.emplace_back(ShardId(part), v1::ShardRequest());
     *request.mutable_read() = read;
     request.mutable_read()->mutable_search()->set_from(from);
     if (place != nullptr) shard = place(part, request.mutable_read()->mutable_search());
   }
-  std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await SendAll(client, std::move(requests));
+  ShardAnswers answers = co_await SendAll(client, std::move(requests));
   PartResults results;
   auto answer = answers.begin();
   for (const auto& [part, from] : cursors) {

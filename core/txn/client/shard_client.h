@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -81,5 +82,10 @@ class ShardClient {
   // The newest map this node knows of; not empty once the cluster is founded.
   virtual const shard::ShardMap& map() const = 0;
 };
+
+using ShardRequests = std::vector<std::pair<ShardId, v1::ShardRequest>>;
+using ShardAnswers = std::vector<absl::StatusOr<v1::ShardResponse>>;
+// Sends all at once. The answers are in the order of the requests.
+Task<ShardAnswers> SendAll(ShardClient& client, ShardRequests requests);
 
 }  // namespace graphdb::txn

@@ -244,7 +244,7 @@ AsyncOr<RunOutcome> TransactionManager::Run(RunRequest request, Body body) {
 
 AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest request,
                                                                Timestamp fence_ts) {
-  std::vector<std::pair<ShardId, v1::ShardRequest>> requests;
+  ShardRequests requests;
   for (const shard::ShardEntry& entry : client_.map().shards()) {
     v1::ShardRequest fence;
     fence.mutable_fence()->set_session(request.session);
@@ -257,8 +257,7 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
     requests.emplace_back(entry.shard, std::move(fence));
     if (GRAPHDB_MUTANT("rule-T7.every-shard")) break;
   }
-  const std::vector<absl::StatusOr<v1::ShardResponse>> answers =
-      co_await SendAll(client_, std::move(requests));
+  const ShardAnswers answers = co_await SendAll(client_, std::move(requests));
   v1::FenceResponse worst;
   worst.set_state(v1::FENCE_CLEAR);
   bool silent = false;

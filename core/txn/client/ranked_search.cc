@@ -1,6 +1,5 @@
-// Full-text and vector searches of DistributedTransaction (rules X9 and X10).
-//
-// Any element of the label can change a ranking, so the whole label is validated.
+#include "core/txn/client/ranked_search.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -11,8 +10,6 @@
 #include "core/shard/index/elements.h"
 #include "core/shard/index/version_reader.h"
 #include "core/txn/client/best_matches.h"
-#include "core/txn/client/distributed_transaction.h"
-#include "core/txn/client/element_searcher.h"
 #include "core/txn/client/search_pages.h"
 
 namespace graphdb::txn {
@@ -64,44 +61,35 @@ v1::ReadRequest WithRanking(v1::ReadRequest read, const TermSearch::Ranking& ran
   return read;
 }
 
-}  // namespace
-
-AsyncOr<std::optional<graph::IndexDefinition>> DistributedTransaction::FindIndex(std::string name) {
-  GRAPHDB_CO_RETURN_IF_ERROR((co_await LoadSchema()).status());
-  for (const v1::SchemaIndex& index : schema_->indexes()) {
-    if (index.definition().name() == name) co_return graph::FromProto(index.definition());
-  }
-  co_return std::nullopt;
-}
-
-v1::ReadRequest DistributedTransaction::BeginRanked(const graph::IndexDefinition& index) {
+v1::ReadRequest BeginRanked(TransactionView& view, ElementSearcher& searcher,
+                            const graph::IndexDefinition& index) {
   ElementSearch whole;
   whole.relationships = index.relationships;
   for (const std::string& label : index.labels()) {
     whole.label = label;
-    if (!read_only_ && !GRAPHDB_MUTANT("rule-X9.validates-label")) Searcher().Remember(whole);
+    if (view.reads.validated() && !GRAPHDB_MUTANT("rule-X9.validates-label"))
+      searcher.Remember(whole);
   }
   whole.label = index.label;
-  v1::ReadRequest read;
-  read.set_read_ts(identity_.start_ts());
-  read.set_copied(copied_);
+  v1::ReadRequest read = view.snapshot.NewRead();
   *read.mutable_search()->mutable_filter() = FilterOf(whole);
   return read;
 }
 
-AsyncOr<std::vector<std::string>> DistributedTransaction::WrittenElements(bool relationships) {
+AsyncOr<std::vector<std::string>> WrittenElements(TransactionView& view, bool relationships) {
   std::vector<std::string> keys;
   const storage::KeyRange all = shard::AllKeysOf(shard::TagOfElements(relationships));
-  for (auto it = writes_.lower_bound(all.begin); it != writes_.end() && it->first < all.end; ++it) {
+  const WriteBuffer::Entries& written = view.writes.entries();
+  for (auto it = written.lower_bound(all.begin); it != written.end() && it->first < all.end; ++it) {
     if (storage::IsElementKey(it->first)) keys.push_back(it->first);
-    if (StepIsOver()) co_await Yield();
+    if (view.pacer.StepIsOver()) co_await view.pacer.Yield();
   }
   co_return keys;
 }
 
 // The shards have counted the written elements as the snapshot has them, which is taken back.
-AsyncOr<text::Postings> DistributedTransaction::OwnPostings(const TermSearch& search,
-                                                            const std::vector<std::string>& keys) {
+AsyncOr<text::Postings> OwnPostings(TransactionView& view, const TermSearch& search,
+                                    const std::vector<std::string>& keys) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto selector, text::TermSelector::Of(search.patterns));
   text::Analyzer analyzer(search.index.analyzer, search.index.analyzer_version);
   text::Postings postings;
@@ -109,34 +97,34 @@ AsyncOr<text::Postings> DistributedTransaction::OwnPostings(const TermSearch& se
     const size_t end = std::min(keys.size(), first + kOwnKeysPerRound());
     std::vector<std::string> stored;
     std::copy_if(keys.data() + first, keys.data() + end, std::back_inserter(stored),
-                 [this](const std::string& key) { return !writes_.at(key).create; });
+                 [&view](const std::string& key) { return !view.writes.Find(key)->create; });
     KeyValues before;
-    while (!stored.empty())
-      GRAPHDB_CO_RETURN_IF_ERROR((co_await FetchRound(&stored, &before)).status());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await view.snapshot.FetchAll(std::move(stored), &before));
     for (size_t i = first; i < end; ++i) {
-      const std::optional<std::string>& now = writes_.at(keys[i]).value;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(
-          text::Document document,
-          DocumentIn(search.index, analyzer, keys[i], now.has_value() ? &*now : nullptr));
+      const std::string* const now = view.writes.Find(keys[i])->record();
+      GRAPHDB_CO_ASSIGN_OR_RETURN(text::Document document,
+                                  DocumentIn(search.index, analyzer, keys[i], now));
       postings.Add(shard::IdAt(keys[i]).value(), document, selector);
       GRAPHDB_CO_ASSIGN_OR_RETURN(
           document, DocumentIn(search.index, analyzer, keys[i], before.Find(keys[i])));
       text::AddTotals(document.totals, -1, &postings.totals);
-      work_ += document.occurrences.size();
-      if (StepIsOver()) co_await Yield();
+      view.pacer.AddWork(document.occurrences.size());
+      if (view.pacer.StepIsOver()) co_await view.pacer.Yield();
     }
-    if (end < keys.size()) co_await Yield();
+    if (end < keys.size()) co_await view.pacer.Yield();
   }
   co_return postings;
 }
 
-AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
-                                                           std::optional<std::string> cursor) {
-  v1::ReadRequest read = BeginRanked(search.index);
+}  // namespace
+
+AsyncOr<PostingsPage> SearchTerms(TransactionView& view, ElementSearcher& searcher,
+                                  TermSearch search, std::optional<std::string> cursor) {
+  v1::ReadRequest read = BeginRanked(view, searcher, search.index);
   SetTerms(search, read.mutable_search()->mutable_terms());
-  ShardClient& client = manager_.client();
+  ShardClient& client = view.client();
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<std::string> own,
-                              co_await WrittenElements(search.index.relationships));
+                              co_await WrittenElements(view, search.index.relationships));
   if (GRAPHDB_MUTANT("rule-X9.own-writes")) own.clear();
   if (search.ranking.has_value() && !cursor.has_value() && own.empty() &&
       client.features().large_queries) {
@@ -161,23 +149,23 @@ AsyncOr<PostingsPage> DistributedTransaction::FindPostings(TermSearch search,
     GRAPHDB_CO_RETURN_IF_ERROR(stored.ForEach([&](const text::Posting& posting) {
       if (!replaced.Contains(posting.id)) part.Add(posting);
     }));
-    co_await Yield();
+    co_await view.pacer.Yield();
   }
   if (cursor.has_value()) co_return page;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(text::Postings postings, co_await OwnPostings(search, own));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(text::Postings postings, co_await OwnPostings(view, search, own));
   page.parts.push_back(std::move(postings));
   co_return page;
 }
 
-AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch search,
-                                                              std::optional<std::string> cursor) {
-  v1::ReadRequest read = BeginRanked(search.index);
+AsyncOr<CandidatePage> SearchVectors(TransactionView& view, ElementSearcher& searcher,
+                                     VectorSearch search, std::optional<std::string> cursor) {
+  v1::ReadRequest read = BeginRanked(view, searcher, search.index);
   v1::VectorSearch& vectors = *read.mutable_search()->mutable_vectors();
   vectors.set_property(search.index.properties[0]);
   vectors.mutable_query()->Add(search.query.begin(), search.query.end());
   vectors.set_euclidean(search.index.euclidean);
   vectors.set_candidates(search.candidates);
-  ShardClient& client = manager_.client();
+  ShardClient& client = view.client();
   const size_t shards = client.map().shards().size();
   const size_t per_shard = (kVectorPartsMin() + shards - 1) / shards;
   const PlacePart place = [&client, per_shard](uint16_t part, v1::SearchNodes* request) {
@@ -199,13 +187,13 @@ AsyncOr<CandidatePage> DistributedTransaction::FindCandidates(VectorSearch searc
   }
   if (cursor.has_value() || GRAPHDB_MUTANT("rule-X10.own-writes")) co_return page;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> own,
-                              co_await WrittenElements(search.index.relationships));
+                              co_await WrittenElements(view, search.index.relationships));
   for (const std::string& key : own) {
-    const std::optional<std::string>& record = writes_.at(key).value;
+    const std::optional<std::string>& record = view.writes.Find(key)->value;
     if (!record.has_value()) continue;
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool indexed, IsIndexedBy(search.index, key, *record));
     if (indexed) page.candidates.push_back({shard::IdAt(key).value(), kAboveEveryScore});
-    if (StepIsOver()) co_await Yield();
+    if (view.pacer.StepIsOver()) co_await view.pacer.Yield();
   }
   co_return page;
 }

@@ -1,0 +1,125 @@
+#include "core/txn/client/constraint_check.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "core/base/buggify.h"
+#include "core/base/mutant.h"
+#include "core/base/status_macros.h"
+#include "core/base/threshold.h"
+#include "core/shard/index/entries.h"
+#include "core/shard/index/version_reader.h"
+#include "core/shard/unique_keys.h"
+#include "core/storage/element_keys.h"
+
+namespace graphdb::txn {
+namespace {
+
+constexpr Threshold kNodesPerCheck{"constraint-nodes", 2'000};
+constexpr bool kEntities[] = {false, true};  // whether they are relationships
+
+// Takes the next written elements out of `rest`. It leaves out those that no constraint concerns,
+// as far as it can tell without a read.
+AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1::Schema& schema,
+                                                storage::KeyRange* rest) {
+  std::vector<ElementChange> changes;
+  KeyValues before;
+  std::vector<std::string> unknown;
+  std::vector<const std::string*> keys;  // of `changes`
+  const WriteBuffer::Entries& written = view.writes.entries();
+  auto it = written.lower_bound(rest->begin);
+  const size_t most = GRAPHDB_BUGGIFY("txn.constraints_in_steps") ? 1 : kNodesPerCheck();
+  for (size_t seen = 0; it != written.end() && it->first < rest->end && seen < most; ++it, ++seen) {
+    const auto& [key, buffered] = *it;
+    if (!storage::IsElementKey(key)) continue;
+    ElementChange change{shard::IdAt(key), {}, {}};
+    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
+    const bool is_edge = shard::IsEdgeKey(key);
+    if (change.after.has_value() && !GRAPHDB_MUTANT("rule-X5.checks-properties")) {
+      GRAPHDB_CO_RETURN_IF_ERROR(CheckProperties(schema, is_edge, *change.after));
+    }
+    const bool has_keys = !is_edge && !schema.key_sets().empty();
+    if (!has_keys && !HasUniqueValue(schema, is_edge, change.after)) continue;
+    keys.push_back(&key);
+    changes.push_back(std::move(change));
+    if (buffered.create) continue;
+    const std::optional<std::string>* const known = view.snapshot.cache().FindKey(key);
+    if (known == nullptr) unknown.push_back(key);
+    if (known != nullptr && known->has_value()) before[key] = **known;
+  }
+  rest->begin = it == written.end() ? rest->end : std::min(it->first, rest->end);
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await view.snapshot.FetchAll(std::move(unknown), &before));
+  for (size_t i = 0; i < changes.size(); ++i) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(changes[i].before, ElementOf(*keys[i], before.Find(*keys[i])));
+  }
+  co_return changes;
+}
+
+Task<absl::Status> CheckChanges(GraphTransaction& transaction, UniqueKeys& keys, bool relationships,
+                                const std::vector<ElementChange>& changes,
+                                const std::set<uint64_t>& relied_on) {
+  const v1::Schema& schema = keys.schema();
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (!EnforcesUniqueness(index, relationships) || GRAPHDB_MUTANT("rule-X5.checks-writes"))
+      continue;
+    const v1::KeySet* const set = FindKeySet(schema, index.definition());
+    if (set != nullptr && relied_on.contains(set->generation())) continue;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckBySearch(transaction, index.definition(), changes));
+  }
+  if (relationships) co_return absl::OkStatus();
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (set.complete_from() == 0 && GRAPHDB_MUTANT("rule-X7.maintained-while-built")) continue;
+    const bool relies = relied_on.contains(set.generation());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.Maintain(set, relies, changes));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
+
+Task<absl::Status> CheckConstraints(GraphTransaction& transaction, TransactionView& view,
+                                    UniqueKeys& keys) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.LoadSchema());
+  const v1::Schema& schema = keys.schema();
+  // It could commit below the timestamp of a reader that still relies on the removed keys.
+  if (view.snapshot.ts().value() < schema.keys_removed_at() &&
+      view.writes.HasAnyIn(shard::AllKeysOf(storage::Tag::kNode))) {
+    co_return SchemaHasChanged();
+  }
+  std::set<uint64_t> relied_on;
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (keys.ReliesOn(set)) relied_on.insert(set.generation());
+  }
+  for (const bool relationships : kEntities) {
+    const auto applies = [relationships](const v1::SchemaIndex& index) {
+      return IsEnforced(index) && index.definition().relationships() == relationships;
+    };
+    const bool has_keys = !relationships && !schema.key_sets().empty();
+    if (!has_keys && absl::c_none_of(schema.indexes(), applies)) continue;
+    if (relationships && GRAPHDB_MUTANT("rule-X5.checks-relationships")) continue;
+    storage::KeyRange rest = shard::AllKeysOf(shard::TagOfElements(relationships));
+    for (bool open = view.writes.HasAnyIn(rest); open; open = rest.begin < rest.end) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const auto changes, co_await NextChanges(view, schema, &rest));
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          co_await CheckChanges(transaction, keys, relationships, changes, relied_on));
+      if (rest.begin < rest.end) co_await view.pacer.Yield();
+    }
+  }
+  // A key that it has read and then blanked is no longer validated as a read.
+  for (auto key = view.reads.keys().rbegin(); key != view.reads.keys().rend(); ++key) {
+    if (!storage::IsUniqueKey(*key)) break;
+    if (!relied_on.contains(shard::GenerationOfKey(*key))) co_return SchemaHasChanged();
+  }
+  // The schema and the results of searches may change before the commit arrives.
+  if ((view.reads.searches().started() || keys.has_written()) &&
+      GRAPHDB_BUGGIFY("txn.search_commits_late")) {
+    co_await view.client().Sleep(Duration::Milliseconds(100));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace graphdb::txn

@@ -1,0 +1,13 @@
+// Reads the relationships of a set of nodes.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "core/txn/client/transaction_view.h"
+
+namespace graphdb::txn {
+
+// As GraphTransaction::Expand.
+AsyncOr<bool> ExpandIn(TransactionView& view, ExpandSpec spec, RelationshipSink sink);
+
+}  // namespace graphdb::txn
