@@ -408,7 +408,7 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
       RunOptions options = plain;
       plain.prepare.optimize = false;
       // The changes can make the graph dense.
-      plain.execute.yield = [left = 20]() mutable {
+      plain.host.yield = [left = 20]() mutable {
         return [](bool ends) -> Task<absl::Status> {
           co_return ends ? absl::CancelledError("too long") : absl::OkStatus();
         }(--left < 0);
@@ -425,7 +425,7 @@ TEST(EquivalenceTest, ResultsDoNotDependOnTheImage) {
       options.execute.limits.batch_rows = generator.Below(2) == 0 ? 1 + generator.Below(4) : 1024;
       options.execute.limits.adjacency_bytes_max = uint64_t{1} << (8 + generator.Below(12));
       options.prepare.limits.task_rows = options.execute.limits.task_rows = 1;
-      if (generator.Below(2) == 0) RunTasksInTurn(seed, &tasks, &options.execute);
+      if (generator.Below(2) == 0) RunTasksInTurn(seed, &tasks, &options);
       const EarlySpills early(size_t{1} << generator.Below(30));
       options.execute.spill = &space;
       std::string plan;

@@ -128,25 +128,38 @@ class EncodeRows : public RowSink {
   size_t bytes_ = 0;
 };
 
-Task<absl::Status> Ready(absl::Status status) { co_return status; }
+// Ends a program that does far more work than its page justifies.
+class PageHost final : public ExecutionHost {
+ public:
+  PageHost(size_t nodes, bool expands, uint64_t work_max) : work_left_(work_max) {
+    const size_t rows =
+        nodes * kRowsOfWorkPerNode +
+        (expands ? graph::kProgramRelationshipsMax * kRowsOfWorkPerRelationship : 0);
+    yields_left_ = kSpareYields + rows / Limits().yield_rows;
+  }
 
-ExecuteOptions OptionsFor(size_t nodes, bool expands, uint64_t work_max) {
-  ExecuteOptions options;
-  options.limits.memory_bytes_max = kMemoryBytesMax;
-  options.building_bytes_max = kBuildingBytesMax();
-  options.limits.interrupt_work = std::min(options.limits.interrupt_work, work_max);
-  options.interrupt = [work_max, sum = uint64_t{0}](uint64_t done) mutable {
-    sum += done;
-    return sum <= work_max ? absl::OkStatus() : absl::ResourceExhaustedError("too much work");
-  };
-  const size_t work = nodes * kRowsOfWorkPerNode +
-                      (expands ? graph::kProgramRelationshipsMax * kRowsOfWorkPerRelationship : 0);
-  const size_t yields = kSpareYields + work / options.limits.yield_rows;
-  options.yield = [left = yields]() mutable {
-    return Ready(left-- > 0 ? absl::OkStatus() : absl::ResourceExhaustedError("too much work"));
-  };
-  return options;
-}
+  ExecuteOptions Options() {
+    ExecuteOptions options;
+    options.host = this;
+    options.limits.memory_bytes_max = kMemoryBytesMax;
+    options.building_bytes_max = kBuildingBytesMax();
+    options.limits.interrupt_work = std::min(options.limits.interrupt_work, work_left_);
+    return options;
+  }
+
+  Task<absl::Status> Yield() override { co_return Spend(1, &yields_left_); }
+  absl::Status Interrupt(uint64_t work) override { return Spend(work, &work_left_); }
+
+ private:
+  static absl::Status Spend(uint64_t amount, uint64_t* left) {
+    if (amount > *left) return absl::ResourceExhaustedError("too much work");
+    *left -= amount;
+    return absl::OkStatus();
+  }
+
+  uint64_t work_left_;
+  uint64_t yields_left_;
+};
 
 std::string Unprocessed(const DatumList& nodes) {
   v1::QueryRows rows;
@@ -182,10 +195,10 @@ absl::StatusOr<std::string> RunOnPage(absl::string_view program, std::vector<gra
   (*parameters)[std::string(kFragmentNodes)] = page;
   PageGraph page_graph(relationships);
   EncodeRows sink;
+  PageHost host(nodes.size(), relationships != nullptr, work_max);
   bool succeeded = false;
   // Nothing that it awaits suspends, so it has ended when Spawn returns.
-  Spawn(Execute(*plan, *std::move(parameters), page_graph, sink,
-                OptionsFor(nodes.size(), relationships != nullptr, work_max)),
+  Spawn(Execute(*plan, *std::move(parameters), page_graph, sink, host.Options()),
         [&succeeded](const absl::StatusOr<QuerySummary>& summary) { succeeded = summary.ok(); });
   if (page_graph.used()) return Malformed("it uses the graph");
   return succeeded ? sink.rows.SerializeAsString() : Unprocessed(page.list());

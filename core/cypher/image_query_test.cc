@@ -31,7 +31,7 @@ class ImageQueryTest : public testing::Test {
   }
   void UseTasks(uint64_t seed) {
     options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 4;
-    RunTasksInTurn(seed, &tasks_, &options_.execute);
+    RunTasksInTurn(seed, &tasks_, &options_);
   }
 
   MemoryGraph graph_;
@@ -46,7 +46,7 @@ constexpr char kHub[] =
 TEST_F(ImageQueryTest, PathsAreCountedWithoutBeingListed) {
   Make(kHub);
   int yields = 0;
-  options_.execute.yield = [&yields]() -> Task<absl::Status> {
+  options_.host.yield = [&yields]() -> Task<absl::Status> {
     ++yields;
     co_return absl::OkStatus();
   };

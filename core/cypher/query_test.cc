@@ -144,7 +144,7 @@ TEST(QueryTest, AYieldThatFailsEndsTheStatement) {
   MemoryGraph graph;
   RunOptions options;
   int yields = 0;
-  options.execute.yield = [&]() -> Task<absl::Status> {
+  options.host.yield = [&]() -> Task<absl::Status> {
     co_return ++yields < 5 ? absl::OkStatus() : absl::CancelledError("killed");
   };
   const auto result =
@@ -193,7 +193,7 @@ TEST(QueryTest, AJoinedScanFillsItsBatches) {
   RunOptions options;
   int turns = 0;
   options.execute.limits.yield_rows = 1;
-  options.execute.yield = [&turns]() -> Task<absl::Status> {
+  options.host.yield = [&turns]() -> Task<absl::Status> {
     ++turns;
     co_return absl::OkStatus();
   };
@@ -228,7 +228,7 @@ TEST(QueryTest, ASortGivesWayBetweenBatches) {
   RunOptions options;
   int turns = 0;
   options.execute.limits.yield_rows = 1000;
-  options.execute.yield = [&turns]() -> Task<absl::Status> {
+  options.host.yield = [&turns]() -> Task<absl::Status> {
     ++turns;
     co_return absl::OkStatus();
   };

@@ -19,11 +19,11 @@ class Executions {
     entry->mutable_value()->set_int_value(static_cast<int64_t>(inputs_.size()));
     inputs_.emplace_back();
   }
-  void Add(const v1::QueryRequest& query, const cluster::StatementInputs& inputs) {
+  void Add(const v1::QueryRequest& query, const cluster::StatementStart& inputs) {
     inputs_[MarkOf(query)].push_back(inputs);
   }
   // Not empty if the statement has run.
-  const std::vector<cluster::StatementInputs>& Of(const v1::QueryRequest& query) const {
+  const std::vector<cluster::StatementStart>& Of(const v1::QueryRequest& query) const {
     return inputs_[MarkOf(query)];
   }
 
@@ -38,7 +38,7 @@ class Executions {
     return 0;
   }
 
-  std::vector<std::vector<cluster::StatementInputs>> inputs_{1};  // the first is for unmarked ones
+  std::vector<std::vector<cluster::StatementStart>> inputs_{1};  // the first is for unmarked ones
 };
 
 }  // namespace graphdb::sim::rehearse

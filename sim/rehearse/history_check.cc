@@ -122,7 +122,7 @@ class Replay {
                                    uint64_t faithful) {
     std::vector<ModelStatement> statements;
     for (const v1::QueryRequest& query : call.queries) {
-      const std::vector<cluster::StatementInputs>& inputs = site_.executions().Of(query);
+      const std::vector<cluster::StatementStart>& inputs = site_.executions().Of(query);
       statements.push_back({&query, inputs[variant % inputs.size()]});
       if (variant >= faithful) statements.back().inputs.random = Random(variant);
     }

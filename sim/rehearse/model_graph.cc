@@ -25,6 +25,15 @@ std::optional<graph::Node> AsNode(const std::optional<graph::Relationship>& rela
   return relationship ? std::optional(txn::AsElement(*relationship)) : std::nullopt;
 }
 
+class StandingClock final : public cypher::ExecutionHost {
+ public:
+  explicit StandingClock(int64_t passed_ms) : passed_ms_(passed_ms) {}
+  int64_t MillisecondsSinceStart() override { return passed_ms_; }
+
+ private:
+  const int64_t passed_ms_;
+};
+
 absl::Status ExecuteOnModel(const ModelStatement& statement, uint64_t variant,
                             txn::GraphTransaction& transaction,
                             ModelGraph::Evaluation* evaluation) {
@@ -39,9 +48,8 @@ absl::Status ExecuteOnModel(const ModelStatement& statement, uint64_t variant,
   options.random = &random;
   options.unix_ms = statement.inputs.unix_ms;
   options.transaction_unix_ms = statement.inputs.transaction_unix_ms;
-  options.real_unix_ms = [now = options.unix_ms + static_cast<int64_t>(variant * variant)] {
-    return now;
-  };
+  StandingClock host(static_cast<int64_t>(variant * variant));
+  options.host = &host;
   cypher::CollectRows sink;
   absl::StatusOr<cypher::QuerySummary> summary =
       absl::InternalError("the statement did not finish");

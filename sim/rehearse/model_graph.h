@@ -27,7 +27,7 @@ namespace graphdb::sim::rehearse {
 
 struct ModelStatement {
   const v1::QueryRequest* query = nullptr;
-  cluster::StatementInputs inputs = {};
+  cluster::StatementStart inputs = {};
 };
 
 class ModelGraph {

@@ -51,7 +51,7 @@ OpOutcome Ask(const v1::QueryRequest& query, uint32_t batch_rows, cypher::Memory
   if (image != nullptr) {
     options.image = *cypher::ImageOf(graph->state);
     options.prepare.limits.task_rows = options.execute.limits.task_rows = 1;
-    cypher::RunTasksInTurn(batch_rows, &image->tasks, &options.execute);
+    cypher::RunTasksInTurn(batch_rows, &image->tasks, &options);
   }
   const auto result = cypher::RunQuery(*graph, query.text(), options);
   if (result.ok()) {

@@ -25,6 +25,7 @@ _HEADERS = {
     "core/cluster/live": "cluster",
     "core/cluster/members": "cluster",
     "core/cluster/node": "cluster",
+    "core/cluster/read_cache": "cluster",
     "core/cluster/schema": "cluster",
     "core/cluster/statement": "cluster",
     "core/cypher": "cypher",

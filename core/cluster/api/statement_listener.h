@@ -13,12 +13,12 @@
 namespace graphdb::cluster {
 
 // Every execution of a statement for one request begins with the same values.
-struct StatementInputs {
+struct StatementStart {
   Random random{0};
   int64_t unix_ms = 0;
   std::optional<int64_t> transaction_unix_ms = {};
 };
 
-using StatementListener = std::function<void(const v1::QueryRequest&, const StatementInputs&)>;
+using StatementListener = std::function<void(const v1::QueryRequest&, const StatementStart&)>;
 
 }  // namespace graphdb::cluster

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/cluster/statement/catalog.h"
+#include "core/cluster/control/catalog_cache.h"
+#include "core/cluster/read_cache/image_cache.h"
 #include "core/cluster/statement/driving_reads.h"
-#include "core/cluster/statement/image_cache.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
@@ -16,6 +16,9 @@
 namespace graphdb::cluster {
 
 namespace {
+
+using statement::PlanOr;
+using statement::RunRequestOf;
 
 txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   const Tuning& tuning = options.tuning;
@@ -64,7 +67,9 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       registry_(std::make_unique<statement::Registry>(options, env)),
       open_(std::make_unique<statement::OpenTransactions>(env, transactions_)),
       driving_(std::make_unique<statement::DrivingReads>(
-          shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))) {}
+          shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
+      services_(std::make_unique<statement::Services>(statement::Services{
+          transactions_, *driving_, registry_->memory_queue(), env.csv_files})) {}
 
 Gateway::~Gateway() = default;
 
@@ -72,8 +77,8 @@ void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_sc
   cluster_ = &cluster;
   driving_->Attach(cluster);
   make_schema_commands_ = make_schema_commands;
-  catalog_ = std::make_unique<statement::CatalogCache>(cluster);
-  images_ = std::make_unique<statement::ImageCache>(cluster, transactions_, *catalog_);
+  catalog_ = std::make_unique<control::CatalogCache>(cluster);
+  images_ = std::make_unique<read_cache::ImageCache>(cluster, transactions_, *catalog_);
 }
 
 void Gateway::Tick() {
@@ -226,6 +231,37 @@ void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) 
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
+statement::Query Gateway::Admit(statement::Statement& statement, v1::ClientRequest request,
+                                PlanOr plan, std::string user) {
+  StatementStart start{env_.random.Stream("cypher.rand", ++statements_),
+                       env_.clock.WallUnixMilliseconds()};
+  if (request.has_transaction())
+    start.transaction_unix_ms = open_->BegunUnixMs(request.transaction());
+  const auto inputs = std::make_shared<statement::StatementInputs>(statement::StatementInputs{
+      *services_, plan.value_or(nullptr), start, env_.clock.Monotonic()});
+  statement::Query query{std::move(request), plan.status(), inputs};
+  if (plan.ok() && (*plan)->may_use_image() && images_ != nullptr &&
+      options_.read_cache_bytes > 0) {
+    const auto plan_for_image = [this, text = &(*plan)->text()](const image::GraphImage& image) {
+      return PlanFor(*text, image);
+    };
+    query.means.images.emplace(statement::Attempt::Images{*images_, plan_for_image});
+  }
+  if (plan.ok() && (*plan)->calls_builtin() && catalog_ != nullptr)
+    inputs->catalog = catalog_->Shared();
+  if (plan.ok() && (*plan)->is_system() && cluster_ != nullptr) {
+    txn::RunRequest identity = RunRequestOf(query.request, statement);
+    // The schema recognizes a request by its session, so one that has none gets its own.
+    if (identity.session == 0) identity.session = inputs->start.random.Next();
+    query.means.commands = std::make_unique<statement::Attempt::Commands>(
+        statement::Attempt::Commands{make_schema_commands_(*cluster_, std::move(identity)),
+                                     statement::ClusterCommands(*cluster_),
+                                     statement::DescribeServer(*cluster_, std::move(user))});
+  }
+  if (statement_listener_) statement_listener_(query.request.query(), inputs->start);
+  return query;
+}
+
 void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog,
                            std::string user) {
   PlanOr plan = PlanOf(request.query());
@@ -236,47 +272,13 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
   client.wants_progress = request.query().report_progress();
   auto run = [this, plan = std::move(plan), user = std::move(user)](
                  statement::Statement& statement, v1::ClientRequest admitted) mutable {
-    QueryHooks hooks{env_.random.Stream("cypher.rand", ++statements_), options_.tuning, {}, {}};
-    hooks.csv_files = env_.csv_files;
-    hooks.driving = driving_.get();
-    hooks.memory_queue = &registry_->memory_queue();
-    hooks.unix_ms = env_.clock.WallUnixMilliseconds();
-    hooks.began = env_.clock.Monotonic();
-    if (plan.ok() && (*plan)->may_use_image() && options_.read_cache_bytes > 0) {
-      hooks.images = images_.get();
-      hooks.plan_for_image = [this, text = &(*plan)->text()](const image::GraphImage& image) {
-        return PlanFor(*text, image);
-      };
-    }
-    if (catalog_ != nullptr && plan.ok() && (*plan)->calls_builtin())
-      hooks.catalog = catalog_->Shared();
-    if (cluster_ != nullptr && plan.ok() && (*plan)->is_system()) {
-      txn::RunRequest identity = RunRequestOf(admitted, statement);
-      // The schema recognizes a request by its session, so one that has none gets its own.
-      if (identity.session == 0) identity.session = hooks.random.Next();
-      hooks.schema = make_schema_commands_(*cluster_, std::move(identity));
-      hooks.transactions = statement::ClusterCommands(*cluster_);
-      hooks.server = std::make_unique<cypher::ServerInfo>(
-          statement::DescribeServer(*cluster_, std::move(user)));
-    }
-    if (admitted.has_transaction()) {
-      hooks.transaction_unix_ms = open_->BegunUnixMs(admitted.transaction());
-    }
-    if (statement_listener_) {
-      statement_listener_(admitted.query(),
-                          {hooks.random, hooks.unix_ms, hooks.transaction_unix_ms});
-    }
-    if (!admitted.has_transaction()) {
-      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
-                      std::move(hooks));
-    }
-    v1::TransactionRef ref = admitted.transaction();
-    const uint64_t shape = txn::ShapeOf(admitted.query().text());
-    auto step = [this, &statement, plan = std::move(plan), admitted = std::move(admitted),
-                 hooks = std::move(hooks)](statement::TransactionSteps& steps) mutable {
-      hooks.open = &steps;
-      return RunQuery(transactions_, statement, std::move(plan), std::move(admitted),
-                      std::move(hooks));
+    statement::Query query =
+        Admit(statement, std::move(admitted), std::move(plan), std::move(user));
+    if (!query.request.has_transaction()) return RunQuery(statement, std::move(query), nullptr);
+    v1::TransactionRef ref = query.request.transaction();
+    const uint64_t shape = txn::ShapeOf(query.request.query().text());
+    auto step = [&statement, query = std::move(query)](statement::TransactionSteps& steps) mutable {
+      return RunQuery(statement, std::move(query), &steps);
     };
     return open_->RunStep(statement, std::move(ref), shape, std::move(step));
   };

@@ -32,14 +32,19 @@ namespace graphdb::cluster {
 inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
 
 namespace control {
+class CatalogCache;
 struct Context;
+}  // namespace control
+namespace read_cache {
+class ImageCache;
 }
 namespace statement {
-class CatalogCache;
 class DrivingReads;
-class ImageCache;
 class OpenTransactions;
+struct Query;
 class Registry;
+struct Services;
+class Statement;
 }  // namespace statement
 
 class Gateway {
@@ -78,6 +83,9 @@ class Gateway {
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const v1::QueryRequest& query);
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanFor(absl::string_view text,
                                                               const image::GraphImage& image);
+  statement::Query Admit(statement::Statement& statement, v1::ClientRequest request,
+                         absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan,
+                         std::string user);
   void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
   void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Begin(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
@@ -91,10 +99,11 @@ class Gateway {
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
   const std::unique_ptr<statement::DrivingReads> driving_;
+  const std::unique_ptr<const statement::Services> services_;
   const control::Context* cluster_ = nullptr;
   MakeSchemaCommands make_schema_commands_ = nullptr;
-  std::unique_ptr<statement::CatalogCache> catalog_;
-  std::unique_ptr<statement::ImageCache> images_;
+  std::unique_ptr<control::CatalogCache> catalog_;
+  std::unique_ptr<read_cache::ImageCache> images_;
   uint64_t statements_ = 0;
   StatementListener statement_listener_;  // may be null
 };

@@ -12,7 +12,7 @@
 
 namespace graphdb::cluster::statement {
 
-// As cypher::ExecuteOptions::run_parallel.
+// As cypher::ExecutionHost::RunTasks.
 Task<absl::Status> RunTasks(Statement& statement, std::vector<cypher::ParallelTask*> tasks);
 
 }  // namespace graphdb::cluster::statement

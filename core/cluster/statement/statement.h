@@ -85,7 +85,9 @@ class Statement {
   // Includes a first job that waits at the gate.
   size_t jobs() const { return jobs_ + (waits_at_gate() ? 1 : 0); }
   bool waits_at_gate() const { return first_job_ != nullptr; }
-  bool is_expected_at_gate() const { return !has_entered_gate_ && gate_.Expects(text()); }
+  bool is_expected_at_gate() const {
+    return !in_batches() && !has_entered_gate_ && gate_.Expects(text());
+  }
   void BeginFirstJob();
   // As stopped() was when the running job was submitted. Own thread.
   const absl::Status& stopped_before_job() const { return stopped_before_job_; }

@@ -23,7 +23,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,6 +31,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/cypher/api/execution_host.h"
 #include "core/cypher/api/server_info.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/cypher/value/datum.h"
@@ -180,32 +180,6 @@ class CollectRows : public RowSink {
   std::vector<DatumList> rows;
 };
 
-// A warning about a statement that succeeds. The fields are those of v1::Notification.
-struct Notification {
-  std::string code;
-  std::string title;
-  std::string description;
-};
-
-using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
-
-// One batch of CALL { } IN TRANSACTIONS or of apoc.periodic.
-struct InnerTransaction {
-  InnerBody body;
-  uint64_t rows = 0;  // of the driving read, for reports of progress
-};
-
-// A part of a statement's work that may run at the same time as others.
-class ParallelTask {
- public:
-  virtual ~ParallelTask() = default;
-  // Works until ExecuteOptions::slice_is_over, on any thread. Returns true when the task is done.
-  virtual bool Step() = 0;
-  // Called after each step and while one is interrupted, for one task at a time. An error ends all
-  // of the tasks.
-  virtual absl::Status AfterStep() = 0;
-};
-
 // Where a statement keeps the rows that do not fit into its memory. Each call may change the thread
 // on which the statement runs, and the methods of a sorter may be called only after a yield.
 class SpillSpace {
@@ -214,61 +188,28 @@ class SpillSpace {
   virtual txn::AsyncOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes) = 0;
   // Fails if the statement's sorters may not hold so much.
   virtual Task<absl::Status> CheckDisk(uint64_t bytes) = 0;
-  // By how much ExecuteOptions::hold_memory would let the statement grow now.
+  // By how much ExecutionHost::HoldMemory would let the statement grow now.
   virtual uint64_t SpareMemory() = 0;
 };
 
 struct ExecuteOptions {
   Limits limits;
+  ExecutionHost* host = nullptr;  // null: one with the defaults
   // The graph as of the transaction's timestamp. Required exactly if the plan is for an image.
   std::shared_ptr<const image::GraphImage> image;
-  // If set, it runs the tasks and returns when no step is running any more. Its error is that of
-  // AfterStep, or kCancelled if the statement has been stopped.
-  std::function<Task<absl::Status>(std::vector<ParallelTask*> tasks)> run_parallel;
-  std::function<bool()> slice_is_over;  // called inside a step
-  // Called every Limits::yield_rows rows of work; may suspend, and ends the
-  // statement with the error it returns (killed, timed out).
-  std::function<Task<absl::Status>()> yield;
-  // If set, it is asked once per batch whether to call `yield` before yield_rows are reached.
-  std::function<bool()> yield_now;
-  // If set, it is told the bytes that the statement holds or is about to hold. An error ends the
-  // statement.
-  std::function<absl::Status(size_t bytes)> hold_memory;
   SpillSpace* spill = nullptr;  // null: all rows stay in memory
   // What the values that expressions build for one row may take together.
   size_t building_bytes_max = SIZE_MAX;
-  // If set, it is called in the middle of expressions, each time that they have done at least
-  // Limits::interrupt_work, with that work. It may let other jobs run. An error ends the statement.
-  std::function<absl::Status(uint64_t work)> interrupt;
-  // Takes its place inside a step of `task`, and may call AfterStep.
-  std::function<absl::Status(ParallelTask& task)> interrupt_step;
-  // If set, it returns how much expression work (CountWork) the current thread may take before
-  // `yield` has to be called.
-  std::function<uint64_t()> work_allowance;
-  Random* random = nullptr;  // of rand(); unset: rand() is refused
-  // Monotonic nanoseconds, called only for PROFILE. Unset: all times are 0.
-  std::function<int64_t()> clock;
   // Where one is null, the statements that need it are refused.
+  Random* random = nullptr;
   SchemaCommands* schema = nullptr;
   TransactionCommands* transactions = nullptr;
   const ServerInfo* server = nullptr;
   env::CsvFiles* csv_files = nullptr;
   std::shared_ptr<const graph::Catalog> catalog;  // as in PrepareOptions
-  // If set, it waits for a short time and then does what `yield` does.
-  std::function<Task<absl::Status>(Duration)> sleep;
-  uint32_t nesting = 0;  // the procedures that the statement runs within
-  // If set, it receives the notifications. An operator may send the same one many times.
-  std::function<void(Notification)> notify;
-  // Runs each body in a new transaction and commits that. It may repeat a body after a conflict.
-  // One body runs at a time, but another may run while it waits for a call of its transaction.
-  std::function<Task<std::vector<absl::Status>>(std::vector<InnerTransaction>)> run_transactions;
-  // If unset, these two clocks show `unix_ms`. The second is called on any thread.
-  std::optional<int64_t> transaction_unix_ms;
-  std::function<int64_t()> real_unix_ms;
-  // Set together with run_transactions. It returns a transaction that reads what those have
-  // committed so far, and that is valid until Execute ends.
-  std::function<txn::AsyncOr<txn::GraphTransaction*>()> new_snapshot;
-  int64_t unix_ms = 0;           // what datetime() and timestamp() give
+  uint32_t nesting = 0;                           // the procedures that the statement runs within
+  int64_t unix_ms = 0;                            // what datetime() and timestamp() give
+  std::optional<int64_t> transaction_unix_ms;     // unset: `unix_ms`
   bool plan_as_profile = false;  // EXPLAIN fills QuerySummary::profile and gives no rows
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph
   // otherwise.

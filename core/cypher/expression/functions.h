@@ -13,6 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/cypher/api/execution_host.h"
 #include "core/cypher/expression/signature.h"
 #include "core/cypher/value/datum.h"
 #include "core/cypher/value/limits.h"
@@ -72,11 +73,11 @@ struct EvalContext {
   const Datum* case_subject = nullptr;  // of the innermost ExprKind::kExtendedCase
   uint64_t virtual_elements = 0;        // made so far; their ids count down from -1
   int64_t transaction_unix_ms = 0;
-  const std::function<int64_t()>* real_unix_ms = nullptr;  // null: the time stands at `unix_ms`
+  ExecutionHost* host = nullptr;  // null: the time stands at `unix_ms`
 };
 
 inline int64_t RealUnixMs(const EvalContext& context) {
-  return context.real_unix_ms == nullptr ? context.unix_ms : (*context.real_unix_ms)();
+  return context.unix_ms + (context.host != nullptr ? context.host->MillisecondsSinceStart() : 0);
 }
 
 // 64 random bits.

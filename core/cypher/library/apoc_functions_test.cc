@@ -367,7 +367,7 @@ TEST(ApocFunctionsTest, LongCallsCanBeStoppedAsTheyGo) {
     Random random(1);
     RunOptions options;
     options.execute.random = &random;
-    options.execute.interrupt = [&interrupts](uint64_t) {
+    options.host.interrupt = [&interrupts](uint64_t) {
       ++interrupts;
       return absl::OkStatus();
     };
@@ -383,7 +383,7 @@ TEST(ApocFunctionsTest, AnUnknownOptionGivesANotification) {
   MemoryGraph graph;
   std::vector<std::string> texts;
   RunOptions options;
-  options.execute.notify = [&texts](const Notification& one) { texts.push_back(one.description); };
+  options.host.notify = [&texts](const Notification& one) { texts.push_back(one.description); };
   const auto result =
       RunQuery(graph, "RETURN apoc.map.removeKey({}, 'k', {recursive: true, deep: true})", options);
   ASSERT_TRUE(result.ok()) << result.status();

@@ -50,7 +50,7 @@ Task<absl::Status> LoadJson(ProcedureCall& call) {
   const size_t leaves_loop = call.options().limits.yield_rows;  // reading may block
   GRAPHDB_CO_RETURN_IF_ERROR(co_await call.Work(leaves_loop));
   auto file = call.options().csv_files->Request(*location, kFileBytesMax);
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*file, call.options()));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*file, call.host()));
   const absl::StatusOr<std::string> text = std::exchange(file, nullptr)->ReadText(kFileBytesMax);
   if (!text.ok()) co_return Unreadable(call, text.status());
   GRAPHDB_CO_RETURN_IF_ERROR(call.Hold(text->size()));

@@ -48,9 +48,8 @@ Task<absl::Status> Validate(ProcedureCall& call) {
 
 Task<absl::Status> Sleep(ProcedureCall& call) {
   constexpr double kSliceMs = 50;  // after which a statement that has been stopped ends
-  if (!call.options().sleep) co_return NotSupported(kNoOffset, "this procedure in this context");
   for (double left = call[0].number(); left > 0; left -= kSliceMs) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await call.options().sleep(
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await call.host().Sleep(
         Duration::Milliseconds(static_cast<int64_t>(std::min(left, kSliceMs)))));
   }
   co_return absl::OkStatus();

@@ -49,12 +49,11 @@ absl::StatusOr<std::string> ImportLocation(absl::string_view reader, const Datum
                    "addresses that query.import_urls allows"));
 }
 
-Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, const ExecuteOptions& options) {
+Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, ExecutionHost& host) {
   // Ends with the time limit of the download or of the statement.
   for (Duration pause = kImportPauseFirst; !file.IsReady();
        pause = std::min(pause * 2, kImportPauseMax)) {
-    if (!options.sleep) co_return NotSupported(kNoOffset, "a download in this context");
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await options.sleep(pause));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await host.Sleep(pause));
   }
   co_return absl::OkStatus();
 }

@@ -19,6 +19,6 @@ absl::StatusOr<std::string> ImportLocation(absl::string_view reader, const Datum
                                            const env::CsvFiles* files, bool scheme_optional);
 
 // Waits until the file is ready, without occupying a thread. Fails if the statement is stopped.
-Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, const ExecuteOptions& options);
+Task<absl::Status> AwaitImport(env::CsvFiles::Requested& file, ExecutionHost& host);
 
 }  // namespace graphdb::cypher

@@ -59,6 +59,7 @@ class ProcedureCall {
   virtual const Datum& operator[](size_t i) const = 0;
   virtual EvalContext& eval() = 0;
   virtual const ExecuteOptions& options() const = 0;
+  ExecutionHost& host() const { return *options().host; }
 
   // For reads that no statement can express, and the values of the elements that they find.
   virtual txn::GraphTransaction& transaction() = 0;
@@ -93,11 +94,9 @@ class ProcedureCall {
   virtual txn::AsyncOr<Outcome> RunApart(std::string text, DatumMap parameters, DatumList runs,
                                          size_t rows) = 0;
 
-  void Warn(Notification notification) const {
-    if (options().notify) options().notify(std::move(notification));
-  }
+  void Warn(Notification notification) const { host().Notify(std::move(notification)); }
   // Monotonic nanoseconds, and the whole seconds that have passed since such a time.
-  int64_t Now() const { return options().clock ? options().clock() : 0; }
+  int64_t Now() const { return host().Nanoseconds(); }
   Datum SecondsSince(int64_t begun) const {
     return Datum::Integer((Now() - begun) / graph::kNanosPerSecond);
   }

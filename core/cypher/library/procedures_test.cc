@@ -24,7 +24,7 @@ std::string LastOutcome(const std::string& statements) {
     std::set<std::string> warnings;
     RunOptions options;
     options.execute.catalog = std::make_shared<graph::Catalog>(graph.Catalog());
-    options.execute.notify = [&](const Notification& one) { warnings.insert(one.description); };
+    options.host.notify = [&](const Notification& one) { warnings.insert(one.description); };
     const absl::StatusOr<QueryResult> result = RunQuery(graph, text, options);
     if (!result.ok()) return absl::StrCat("error: ", result.status().message());
     lines.clear();

@@ -68,12 +68,12 @@ class AfterBatches : public Operator {
       goes_on = more_ && Hold(std::move(rows));
     }
     before_ = context_.snapshot;  // an earlier operator of this kind may have changed it
-    if (!waits_ || !context_.options().new_snapshot) {
+    if (!waits_ || !context_.host().RunsTransactions()) {
       after_ = before_;
       co_return absl::OkStatus();
     }
     if (!GRAPHDB_MUTANT("query.snapshot-after-batches")) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(after_, co_await context_.options().new_snapshot());
+      GRAPHDB_CO_ASSIGN_OR_RETURN(after_, co_await context_.host().NewSnapshot());
     }
     co_return absl::OkStatus();
   }
@@ -89,13 +89,11 @@ class AfterBatches : public Operator {
     const size_t bytes = rows.MemoryBytes(held_.size() > 1 ? &held_[held_.size() - 2] : nullptr);
     const size_t bytes_max = context_.limits().memory_bytes_max / kHeldRowsDivisor;
     if (charge_.bytes() + bytes <= bytes_max && charge_.Add(bytes).ok()) return true;
-    if (context_.options().notify) {
-      context_.options().notify(
-          {"BatchesNotAwaited", "Clauses ran before the last batch had committed",
-           "the rows of the batches exceed limit query.held_rows_bytes_max, so the clauses that "
-           "follow may not have seen the writes of later batches; run those clauses in a statement "
-           "of their own"});
-    }
+    context_.host().Notify(
+        {"BatchesNotAwaited", "Clauses ran before the last batch had committed",
+         "the rows of the batches exceed limit query.held_rows_bytes_max, so the clauses that "
+         "follow may not have seen the writes of later batches; run those clauses in a statement "
+         "of their own"});
     return false;
   }
 

@@ -12,6 +12,7 @@
 #include "core/cypher/library/procedure_options.h"
 #include "core/cypher/operators/batch_conflict.h"
 #include "core/cypher/operators/rebinder.h"
+#include "core/cypher/runtime/inner_host.h"
 #include "core/cypher/runtime/operator.h"
 #include "core/cypher/value/error.h"
 
@@ -189,7 +190,7 @@ Task<absl::Status> BuiltinCall::ReadGiven(std::string text, DatumMap parameters,
   if (plan->is_write())
     co_return InvalidArgument(name(), "the statement that gives the rows cannot write");
   // An explicit transaction sees its own writes, so there all rows are read first.
-  const bool streams = options().run_transactions != nullptr;
+  const bool streams = host().RunsTransactions();
   std::vector<Table> tables;
   MemoryCharge charge(context_);
   const auto hand_over = [&]() -> Task<absl::Status> {
@@ -215,11 +216,9 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
                                         DatumMap parameters, DatumList runs, Outcome* outcome) {
   ExecuteOptions own = options();
   own.nesting = context_.nesting();
-  if (own.hold_memory) {
-    own.hold_memory = [this](size_t bytes) {
-      return options().hold_memory(context_.memory_used() + bytes);
-    };
-  }
+  const auto total = [this](size_t bytes) { return context_.memory_used() + bytes; };
+  InnerHost inner_host(host(), total);
+  own.host = &inner_host;
   ExecutionContext inner(transaction, parameters, true, std::move(own));
   Rebinder rebinder(inner);
   for (const auto& [key, value] : parameters) (void)rebinder.Rebind(value);
@@ -243,7 +242,7 @@ Task<absl::Status> BuiltinCall::Attempt(txn::GraphTransaction& transaction, cons
   }
   outcome->counters = inner.counters;
   status.Update(inner.CheckDangling());
-  if (status.ok() && options().run_transactions && BatchLosesConflict()) {
+  if (status.ok() && host().RunsTransactions() && BatchLosesConflict()) {
     co_return absl::AbortedError("conflict");
   }
   co_return RenderError(status, plan.text());
@@ -258,11 +257,10 @@ txn::AsyncOr<ProcedureCall::Outcome> BuiltinCall::RunApart(std::string text, Dat
   const InnerBody body = [&](txn::GraphTransaction& transaction) {
     return Attempt(transaction, *plan, parameters, runs, &outcome);
   };
-  if (options().run_transactions) {
+  if (host().RunsTransactions()) {
     std::vector<InnerTransaction> bodies;
     bodies.push_back({body, rows});
-    const std::vector<absl::Status> statuses =
-        co_await options().run_transactions(std::move(bodies));
+    const std::vector<absl::Status> statuses = co_await host().RunTransactions(std::move(bodies));
     outcome.error = statuses[0];
   } else {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await body(context_.transaction()));

@@ -11,6 +11,7 @@
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
+#include "core/cypher/runtime/inner_host.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -67,7 +68,7 @@ class InTransactionsOperator : public Operator {
   }
 
   Task<absl::Status> Start() {
-    if (!context_.options().run_transactions) {
+    if (!context_.host().RunsTransactions()) {
       co_return RuntimeError("SemanticError", "InvalidClauseComposition",
                              "CALL { } IN TRANSACTIONS cannot run inside an explicit transaction",
                              plan_.query->begin);
@@ -114,7 +115,7 @@ class InTransactionsOperator : public Operator {
         };
         bodies.push_back({body, group.rows.rows()});
       }
-      statuses = co_await context_.options().run_transactions(std::move(bodies));
+      statuses = co_await context_.host().RunTransactions(std::move(bodies));
     }
     for (size_t i = 0; i < groups_.size(); ++i) {
       GRAPHDB_CO_RETURN_IF_ERROR(Report(started, statuses[i], groups_[i]));
@@ -154,14 +155,14 @@ class InTransactionsOperator : public Operator {
   Task<absl::Status> Attempt(txn::GraphTransaction& transaction, Group& group) {
     ExecuteOptions options = context_.options();
     options.transaction_unix_ms = RealUnixMs(context_.eval());
-    if (options.hold_memory) {
-      options.hold_memory = [this, &group](size_t bytes) {
-        group.memory_bytes = bytes;
-        size_t all = context_.memory_used();
-        for (const Group& one : groups_) all += one.memory_bytes;
-        return context_.options().hold_memory(all);
-      };
-    }
+    const auto total = [this, &group](size_t bytes) {
+      group.memory_bytes = bytes;
+      size_t all = context_.memory_used();
+      for (const Group& one : groups_) all += one.memory_bytes;
+      return all;
+    };
+    InnerHost host(context_.host(), total);
+    options.host = &host;
     ExecutionContext inner(transaction, *context_.eval().parameters, true, std::move(options));
     Batch rows = group.rows;
     Rebinder rebinder(inner);

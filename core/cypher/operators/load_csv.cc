@@ -107,7 +107,7 @@ class LoadCsv : public Operator {
         ImportLocation("LOAD CSV", url, files, /*scheme_optional=*/false);
     if (!path.ok()) co_return Failure(path.status().message());
     const auto requested = files->Request(*path, kCsvDownloadBytesMax);
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*requested, context_.options()));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitImport(*requested, context_.host()));
     auto file = requested->Open({load_.delimiter, load_.has_headers});
     if (!file.ok()) co_return Failure(file.status().message());
     file_ = *std::move(file);
@@ -124,8 +124,7 @@ class LoadCsv : public Operator {
   }
 
   void Notify(const Warning& warning, std::string description) const {
-    if (!context_.options().notify) return;
-    context_.options().notify(
+    context_.host().Notify(
         {std::string(warning.code), std::string(warning.title), std::move(description)});
   }
 

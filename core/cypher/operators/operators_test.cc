@@ -54,7 +54,7 @@ TEST_F(OperatorsTest, ABatchOfRowsIsOneSearch) {
 
 TEST_F(OperatorsTest, RowsThatCannotWaitForTheLastBatchGoOnWithANotification) {
   bool notified = false;
-  options_.execute.notify = [&notified](const Notification& one) {
+  options_.host.notify = [&notified](const Notification& one) {
     notified |= one.code == "BatchesNotAwaited";
   };
   options_.execute.limits.batch_rows = 10;
@@ -255,7 +255,7 @@ TEST_F(OperatorsTest, EndlessStatementsYieldInBoundedMemory) {
         "MATCH p = shortestPath((:K {i: 1})-[*]->(:K {i: 2})) WHERE length(p) > 500 RETURN p",
         "MATCH (a), (b), (c), (d), (e), (f), (g), (h), (i) RETURN count(*)"}) {
     int yields = 0;
-    options_.execute.yield = [&yields]() -> Task<absl::Status> {
+    options_.host.yield = [&yields]() -> Task<absl::Status> {
       co_return ++yields < 500 ? absl::OkStatus() : absl::CancelledError("timeout");
     };
     EXPECT_EQ(RunQuery(graph_, text, options_).status(), absl::CancelledError("timeout")) << text;
@@ -303,7 +303,7 @@ TEST_F(OperatorsTest, ProfileMeasuresEachOperator) {
   MakePeople();
   Run("MATCH (a:P {id: 1}), (b:P) WHERE b.id > 1995 CREATE (a)-[:T]->(b)");
   int64_t now = 0;
-  options_.execute.clock = [&now] { return now += 10; };
+  options_.host.clock = [&now] { return now += 10; };
   const std::string text = "MATCH (a:P {id: 1})-[:T]->(b) WHERE b.age > 47 RETURN b.id";
   EXPECT_TRUE(Run(text).summary.profile.empty());
   EXPECT_EQ(now, 0);
@@ -428,7 +428,7 @@ TEST_F(OperatorsTest, TransactionsAreListedAndTerminated) {
 TEST_F(OperatorsTest, EachFunctionReadsItsClock) {
   options_.execute.transaction_unix_ms = 1'000;
   options_.execute.unix_ms = 2'000;
-  options_.execute.real_unix_ms = [] { return int64_t{3'000}; };
+  options_.host.milliseconds_since_start = 1'000;
   for (const std::string name : {"datetime", "localdatetime", "time", "localtime"}) {
     EXPECT_EQ(Value("RETURN [t IN [" + name + ".transaction(), " + name + "(), " + name +
                     ".statement(), " + name + ".realtime('+02:00')] | t.second]"),

@@ -68,7 +68,7 @@ std::unique_ptr<Operator> OpenOnRange(ExecutionContext& context, const ConsumerN
 }
 
 // A coroutine that its owner resumes, and that suspends when its time slice is over.
-class RangeTask : public ParallelTask {
+class RangeTask : public ParallelTask, private ExecutionHost {
  public:
   RangeTask(ExecutionContext& statement, const ConsumerNode& plan, const RowConsumer& whole,
             const Wave& wave, size_t begin, size_t end)
@@ -97,7 +97,7 @@ class RangeTask : public ParallelTask {
   // The memory of the part passes to `whole`, which charges for it.
   Task<absl::Status> JoinInto(RowConsumer& whole) {
     statement_.AddProfile(context_);
-    for (const auto& [text, one] : notifications_) statement_.options().notify(one);
+    for (const auto& [text, one] : notifications_) statement_.host().Notify(one);
     reserved_.Clear();
     return whole.Join(*part_);
   }
@@ -118,31 +118,29 @@ class RangeTask : public ParallelTask {
     options.limits.yield_rows = UINT32_MAX;
     options.building_bytes_max = kStepBytesMax();
     options.image = given.image;
-    options.clock = given.clock;
+    options.host = this;
     options.unix_ms = given.unix_ms;
     options.transaction_unix_ms = given.transaction_unix_ms;
-    options.real_unix_ms = given.real_unix_ms;
-    options.hold_memory = [this](size_t bytes) {
-      return bytes <= reserved_.bytes() + 4 * kStepBytesMax()
-                 ? absl::OkStatus()
-                 : absl::ResourceExhaustedError("a task has taken too much memory at once");
-    };
-    options.yield_now = [this, &given] {
-      return context_.memory_used() > reserved_.bytes() + kStepBytesMax() || given.slice_is_over();
-    };
-    if (given.interrupt_step) {
-      options.interrupt = [this, &given](uint64_t) { return given.interrupt_step(*this); };
-    }
-    options.yield = [this] { return Suspend(); };
-    if (given.notify) {
-      options.notify = [this](const Notification& one) {
-        if (notifications_.size() < kNotificationsMax) notifications_[one.description] = one;
-      };
-    }
     return options;
   }
 
-  Task<absl::Status> Suspend() {
+  absl::Status HoldMemory(size_t bytes) override {
+    return bytes <= reserved_.bytes() + 4 * kStepBytesMax()
+               ? absl::OkStatus()
+               : absl::ResourceExhaustedError("a task has taken too much memory at once");
+  }
+  bool WantsYield() override {
+    return context_.memory_used() > reserved_.bytes() + kStepBytesMax() ||
+           statement_.host().SliceIsOver();
+  }
+  absl::Status Interrupt(uint64_t) override { return statement_.host().InterruptStep(*this); }
+  int64_t Nanoseconds() override { return statement_.host().Nanoseconds(); }
+  int64_t MillisecondsSinceStart() override { return statement_.host().MillisecondsSinceStart(); }
+  void Notify(Notification one) override {
+    if (notifications_.size() < kNotificationsMax) notifications_[one.description] = one;
+  }
+
+  Task<absl::Status> Yield() override {
     const Suspension suspension{&suspended_};
     co_await suspension;
     co_return absl::OkStatus();
@@ -199,7 +197,7 @@ txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& 
                                                 rows * (i + 1) / count));
     steps.push_back(tasks.back().get());
   }
-  if (status.ok()) status = co_await context.options().run_parallel(std::move(steps));
+  if (status.ok()) status = co_await context.host().RunTasks(std::move(steps));
   if (!status.ok() && !GRAPHDB_MUTANT("query.failed-task-is-repeated")) {
     GRAPHDB_COVER("query.tasks_failed");
     // This leaves the event loop before the tasks are freed, and ends a stopped statement.
@@ -222,7 +220,7 @@ double TasksForWork(double work, const Limits& limits) {
 
 Task<absl::Status> Consume(ExecutionContext& context, const ConsumerNode& plan,
                            std::unique_ptr<Operator> input, RowConsumer& consumer) {
-  if (input == nullptr && !context.options().run_parallel) input = plan.OpenChild(context);
+  if (input == nullptr && !context.host().RunsTasks()) input = plan.OpenChild(context);
   if (input != nullptr) co_return co_await AddAll(std::move(input), consumer);
   const std::unique_ptr<Operator> source = plan.split->OpenMeasured(context);
   for (bool more = true; more;) {

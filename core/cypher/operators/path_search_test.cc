@@ -224,7 +224,7 @@ TEST_F(PathSearchTest, EndsOnAGridWithLittleWork) {
       {"MATCH (a {id: 5}) RETURN EXISTS { (a)" + hops + "{2,} ({id: 300}) }", "[false]"}};
   for (const auto& [text, expected] : cases) {
     int yields = 0;
-    options_.execute.yield = [&yields]() -> Task<absl::Status> {
+    options_.host.yield = [&yields]() -> Task<absl::Status> {
       co_return ++yields < 500 ? absl::OkStatus() : absl::CancelledError("too much work");
     };
     EXPECT_EQ(Sorted(text), expected) << text;
@@ -251,7 +251,7 @@ TEST_F(PathSearchTest, ASearchFromBothEndsStopsWhereTheyMeet) {
   options_.execute.limits.batch_rows = 8;
   options_.execute.limits.yield_rows = 1000;
   int yields = 0;
-  options_.execute.yield = [&yields]() -> Task<absl::Status> {
+  options_.host.yield = [&yields]() -> Task<absl::Status> {
     co_return ++yields < 20 ? absl::OkStatus() : absl::CancelledError("too much work");
   };
   EXPECT_EQ(Sorted("MATCH (a:A), (b:B) MATCH p = SHORTEST 1 (a)-[:R]->+(b) RETURN length(p)"),
@@ -280,7 +280,7 @@ TEST_F(PathSearchTest, AHopelessConditionStopsAtTheTimeout) {
   MakeGrid();
   int yields = 0;
   options_.execute.limits.memory_bytes_max = 24 << 20;
-  options_.execute.yield = [&yields]() -> Task<absl::Status> {
+  options_.host.yield = [&yields]() -> Task<absl::Status> {
     co_return ++yields < 50 ? absl::OkStatus() : absl::CancelledError("timeout");
   };
   const char* const text =

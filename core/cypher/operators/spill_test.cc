@@ -84,7 +84,7 @@ TEST_F(SpillTest, ParallelTasksGiveWayToASpill) {
   options_.image = *ImageOf(graph_.state, 10);
   options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 100;
   int tasks = 0;
-  RunTasksInTurn(1, &tasks, &options_.execute);
+  RunTasksInTurn(1, &tasks, &options_);
   ExpectOnlyOnDisk("MATCH (p:P) WITH p.s AS s, count(*) AS n RETURN n, count(*), max(s)",
                    "[1, 30000, 'user9999']");
   EXPECT_GT(tasks, 0);

@@ -32,7 +32,8 @@ constexpr Threshold kSpillBytes{"spill-bytes", SIZE_MAX};
 constexpr size_t kSpillDivisor = 16;
 constexpr size_t kSpillBytesMin = 32u << 10;
 
-ExecuteOptions WithBufferLimit(ExecuteOptions options) {
+ExecuteOptions Completed(ExecuteOptions options, ExecutionHost* default_host) {
+  if (options.host == nullptr) options.host = default_host;
   uint64_t& bytes = options.limits.adjacency_bytes_max;
   bytes = std::min<uint64_t>(bytes, kBufferBytesMax());
   // Buffers that only save time must not take the memory that the node has left.
@@ -90,13 +91,13 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
     : transaction_(transaction),
       parameters_(parameters),
       writes_(writes),
-      options_(WithBufferLimit(std::move(options))) {
+      options_(Completed(std::move(options), &default_host_)) {
   eval_.parameters = &parameters_;
   eval_.limits = &options_.limits;
   eval_.random = options_.random;
   eval_.unix_ms = options_.unix_ms;
   eval_.transaction_unix_ms = options_.transaction_unix_ms.value_or(options_.unix_ms);
-  if (options_.real_unix_ms) eval_.real_unix_ms = &options_.real_unix_ms;
+  eval_.host = options_.host;
   eval_.image = options_.image.get();
   eval_.wanted = &wanted_;
   eval_.owner = this;
@@ -113,10 +114,9 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.interrupt_at = options_.limits.interrupt_work;
   eval_.writes = writes;
   eval_.ignore_option = [](void* owner, absl::string_view call, absl::string_view option) {
-    const ExecuteOptions& given = static_cast<ExecutionContext*>(owner)->options();
-    if (!given.notify) return;
-    given.notify({"FunctionOptionIgnored", "A function has ignored an option",
-                  absl::StrCat(call, "() ignores the option '", option, "'")});
+    static_cast<ExecutionContext*>(owner)->host().Notify(
+        {"FunctionOptionIgnored", "A function has ignored an option",
+         absl::StrCat(call, "() ignores the option '", option, "'")});
   };
 }
 
@@ -240,7 +240,7 @@ Task<absl::Status> ExecutionContext::FetchWanted() {
   }
   if (!std::exchange(eval_.postponed, false)) co_return absl::OkStatus();
   eval_.work = 0;
-  co_return co_await options_.yield();
+  co_return co_await host().Yield();
 }
 
 Task<absl::Status> ExecutionContext::FetchRecords(const std::vector<NodeRef>& wanted) {
@@ -303,7 +303,7 @@ void ExecutionContext::WantAll(const Datum& value) {
 
 absl::Status ExecutionContext::Interrupt() {
   const uint64_t work = eval_.spent - std::exchange(spent_at_interrupt_, eval_.spent);
-  if (interrupted_.ok() && options_.interrupt) interrupted_ = options_.interrupt(work);
+  if (interrupted_.ok()) interrupted_ = host().Interrupt(work);
   eval_.interrupt_at = interrupted_.ok() ? eval_.spent + options_.limits.interrupt_work : 0;
   return interrupted_;
 }
@@ -316,18 +316,17 @@ Task<absl::Status> ExecutionContext::Work(size_t rows) {
   GRAPHDB_CO_RETURN_IF_ERROR(MakeRoom(0, 0));
   work_ += rows;
   const bool due = work_ >= options_.limits.yield_rows ||
-                   (options_.work_allowance && eval_.spent - spent_at_yield_ > kSpentPerYield) ||
-                   (options_.yield_now && options_.yield_now());
+                   (postpones_ && eval_.spent - spent_at_yield_ > kSpentPerYield) ||
+                   host().WantsYield();
   if (!due) co_return absl::OkStatus();
   work_ = 0;
   spent_at_yield_ = eval_.spent;
-  if (!options_.yield) co_return absl::OkStatus();
-  absl::Status status = co_await options_.yield();
+  absl::Status status = co_await host().Yield();
   co_return status;
 }
 
 size_t ExecutionContext::SwitchTo(size_t profiled) {
-  const int64_t now = options_.clock ? options_.clock() : 0;
+  const int64_t now = host().Nanoseconds();
   profile[running_].time_ns += static_cast<uint64_t>(now - switched_at_.value_or(now));
   switched_at_ = now;
   return std::exchange(running_, profiled);
@@ -374,8 +373,7 @@ absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
   const auto hold = [&] {
     const size_t most = options_.limits.memory_bytes_max;
     if (memory_used_ > most || kept > most - memory_used_) return OutOfMemory();
-    if (!options_.hold_memory) return absl::OkStatus();
-    return options_.hold_memory(memory_used_ + kept + building + spilled.buffer_bytes);
+    return host().HoldMemory(memory_used_ + kept + building + spilled.buffer_bytes);
   };
   absl::Status status = hold();
   if (status.ok() || cache_bytes_ == 0) return status;
@@ -394,7 +392,7 @@ bool ExecutionContext::ResizeCaches(int64_t bytes) {
     const size_t used = memory_used_ + change;
     if (cache_bytes_ + change > most / kCacheShareOfMemory || used > most) return false;
     const size_t other = std::max(eval_.building, eval_.building_held) + spilled.buffer_bytes;
-    if (options_.hold_memory && !options_.hold_memory(used + other).ok()) return false;
+    if (!host().HoldMemory(used + other).ok()) return false;
   }
   cache_bytes_ += change;
   Keep(change);

@@ -151,6 +151,7 @@ class ExecutionContext {
   EvalContext& eval() { return eval_; }
   const Limits& limits() const { return options_.limits; }
   const ExecuteOptions& options() const { return options_; }
+  ExecutionHost& host() const { return *options_.host; }
   bool writes() const { return writes_; }
   uint32_t nesting() const { return options_.nesting + nested_; }
 
@@ -168,12 +169,12 @@ class ExecutionContext {
   Task<absl::Status> Work(size_t rows);
   // Continues on a worker, for work that cannot be postponed. It lasts until the next use of the
   // transaction.
-  Task<absl::Status> LeaveLoop() { return Work(options_.work_allowance ? limits().yield_rows : 0); }
-  // Returns evaluate(). Expressions that need more work than ExecuteOptions::work_allowance fail in
+  Task<absl::Status> LeaveLoop() { return Work(postpones_ ? limits().yield_rows : 0); }
+  // Returns evaluate(). Expressions that need more work than ExecutionHost::WorkAllowance fail in
   // it as if they needed a fetch, and succeed after FetchWanted.
   template <typename F>
   auto Postponable(const F& evaluate) {
-    if (options_.work_allowance) eval_.work_allowed = options_.work_allowance();
+    if (postpones_) eval_.work_allowed = host().WorkAllowance().value_or(UINT64_MAX);
     DropBuilt();
     eval_.evaluation = ++evaluations_;
     auto result = evaluate();
@@ -260,7 +261,9 @@ class ExecutionContext {
   txn::GraphTransaction& transaction_;
   const DatumMap& parameters_;
   bool writes_;
+  ExecutionHost default_host_;
   const ExecuteOptions options_;
+  const bool postpones_ = host().WorkAllowance().has_value();
   EvalContext eval_;
   std::vector<NodeRef> wanted_;
   LookupMap<uint64_t, NodeRef> nodes_;

@@ -36,16 +36,6 @@ std::string PageOfChanges(const Elements& from, const Elements& to) {
   return page;
 }
 
-Task<absl::Status> StepInTurn(std::vector<ParallelTask*> tasks, Random random) {
-  while (!tasks.empty()) {
-    const auto task = tasks.begin() + static_cast<ptrdiff_t>(random.Below(tasks.size()));
-    const bool done = (*task)->Step();
-    GRAPHDB_CO_RETURN_IF_ERROR((*task)->AfterStep());
-    if (done) tasks.erase(task);
-  }
-  co_return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphState& from,
@@ -63,14 +53,6 @@ absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphStat
 absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits,
                                         image::ImageSpace space) {
   return EditImage(std::make_shared<image::GraphImage>(block_bits), {}, state, space);
-}
-
-void RunTasksInTurn(uint64_t seed, int* tasks_run, ExecuteOptions* options) {
-  options->slice_is_over = [] { return true; };
-  options->run_parallel = [seed, tasks_run](std::vector<ParallelTask*> tasks) {
-    *tasks_run += static_cast<int>(tasks.size());
-    return StepInTurn(std::move(tasks), Random(seed));
-  };
 }
 
 }  // namespace graphdb::cypher

@@ -1,4 +1,4 @@
-// Images of a MemoryGraph, and parallel tasks without threads.
+// Images of a MemoryGraph.
 //
 // Tests only; one thread.
 #pragma once
@@ -19,9 +19,5 @@ absl::StatusOr<image::ImageRef> EditImage(image::ImageRef image, const GraphStat
                                           const GraphState& to, image::ImageSpace space = {});
 absl::StatusOr<image::ImageRef> ImageOf(const GraphState& state, int block_bits = 1,
                                         image::ImageSpace space = {});
-
-// Makes a statement run its tasks in an order that `seed` determines, in the shortest steps.
-// `tasks_run` counts them.
-void RunTasksInTurn(uint64_t seed, int* tasks_run, ExecuteOptions* options);
 
 }  // namespace graphdb::cypher

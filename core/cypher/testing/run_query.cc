@@ -30,9 +30,14 @@ Task<absl::Status> RunAndCommit(MemoryGraph& graph, InnerBody body) {
   co_return (co_await transaction.Commit()).status();
 }
 
-txn::AsyncOr<txn::GraphTransaction*> OpenSnapshot(MemoryGraph& graph,
-                                                  std::list<MemoryTransaction>& snapshots) {
-  co_return &snapshots.emplace_back(graph);
+Task<absl::Status> StepInTurn(std::vector<ParallelTask*> tasks, Random random) {
+  while (!tasks.empty()) {
+    const auto task = tasks.begin() + static_cast<ptrdiff_t>(random.Below(tasks.size()));
+    const bool done = (*task)->Step();
+    GRAPHDB_CO_RETURN_IF_ERROR((*task)->AfterStep());
+    if (done) tasks.erase(task);
+  }
+  co_return absl::OkStatus();
 }
 
 size_t WidthOf(const std::string& text) {
@@ -41,15 +46,43 @@ size_t WidthOf(const std::string& text) {
   }));
 }
 
-Task<std::vector<absl::Status>> RunInTurn(MemoryGraph& graph,
-                                          std::vector<InnerTransaction> bodies) {
-  std::vector<absl::Status> statuses;
-  for (InnerTransaction& inner : bodies) {
-    absl::Status status = co_await RunAndCommit(graph, std::move(inner.body));
-    statuses.push_back(std::move(status));
+class MemoryHost final : public ExecutionHost {
+ public:
+  MemoryHost(MemoryGraph& graph, HostHooks hooks) : graph_(graph), hooks_(std::move(hooks)) {}
+
+  Task<absl::Status> Yield() override {
+    return hooks_.yield ? hooks_.yield() : ExecutionHost::Yield();
   }
-  co_return statuses;
-}
+  absl::Status Interrupt(uint64_t work) override {
+    return hooks_.interrupt ? hooks_.interrupt(work) : absl::OkStatus();
+  }
+  void Notify(Notification notification) override {
+    if (hooks_.notify) hooks_.notify(std::move(notification));
+  }
+  int64_t Nanoseconds() override { return hooks_.clock ? hooks_.clock() : 0; }
+  int64_t MillisecondsSinceStart() override { return hooks_.milliseconds_since_start; }
+  bool RunsTasks() const override { return hooks_.run_tasks != nullptr; }
+  Task<absl::Status> RunTasks(std::vector<ParallelTask*> tasks) override {
+    return hooks_.run_tasks(std::move(tasks));
+  }
+  bool RunsTransactions() const override { return true; }
+  Task<std::vector<absl::Status>> RunTransactions(std::vector<InnerTransaction> bodies) override {
+    std::vector<absl::Status> statuses;
+    for (InnerTransaction& inner : bodies) {
+      absl::Status status = co_await RunAndCommit(graph_, std::move(inner.body));
+      statuses.push_back(std::move(status));
+    }
+    co_return statuses;
+  }
+  txn::AsyncOr<txn::GraphTransaction*> NewSnapshot() override {
+    co_return &snapshots_.emplace_back(graph_);
+  }
+
+ private:
+  MemoryGraph& graph_;
+  const HostHooks hooks_;
+  std::list<MemoryTransaction> snapshots_;
+};
 
 }  // namespace
 
@@ -72,11 +105,8 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
     }
   }
   execute.schema = &schema;
-  execute.run_transactions = [&graph](std::vector<InnerTransaction> bodies) {
-    return RunInTurn(graph, std::move(bodies));
-  };
-  std::list<MemoryTransaction> snapshots;
-  execute.new_snapshot = [&graph, &snapshots] { return OpenSnapshot(graph, snapshots); };
+  MemoryHost host(graph, options.host);
+  execute.host = &host;
   MemoryTransaction transaction(graph);
   CollectRows sink;
   std::optional<absl::StatusOr<QuerySummary>> summary;
@@ -95,10 +125,16 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
 }
 
 void StopAfterWork(uint64_t work, RunOptions* options) {
-  // Each execution has a copy of the sum.
-  options->execute.interrupt = [work, sum = uint64_t{0}](uint64_t done) mutable {
+  options->host.interrupt = [work, sum = uint64_t{0}](uint64_t done) mutable {
     sum += done;
     return sum <= work ? absl::OkStatus() : LimitError("stopped", "too much work");
+  };
+}
+
+void RunTasksInTurn(uint64_t seed, int* tasks_run, RunOptions* options) {
+  options->host.run_tasks = [seed, tasks_run](std::vector<ParallelTask*> tasks) {
+    *tasks_run += static_cast<int>(tasks.size());
+    return StepInTurn(std::move(tasks), Random(seed));
   };
 }
 

@@ -3,6 +3,7 @@
 // Tests only; one thread.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -22,9 +23,20 @@ struct QueryResult {
   std::string plan_on_image = {};  // empty if the statement has not used the image
 };
 
+// Each takes the place of a method of ExecutionHost, if it is set. Each execution has copies.
+struct HostHooks {
+  std::function<Task<absl::Status>()> yield;
+  std::function<absl::Status(uint64_t work)> interrupt;
+  std::function<void(Notification)> notify;
+  std::function<int64_t()> clock;
+  std::function<Task<absl::Status>(std::vector<ParallelTask*>)> run_tasks;
+  int64_t milliseconds_since_start = 0;
+};
+
 struct RunOptions {
   PrepareOptions prepare;
   ExecuteOptions execute;
+  HostHooks host;
   DatumMap parameters;
   image::ImageRef image;  // of the graph; if set, a statement that may use it does
   std::shared_ptr<const graph::GraphStatistics> statistics;  // if set, in place of the image's
@@ -37,6 +49,10 @@ absl::StatusOr<QueryResult> RunQuery(MemoryGraph& graph, absl::string_view text,
 
 // Ends each statement with the detail `stopped` once its expressions have done so much work.
 void StopAfterWork(uint64_t work, RunOptions* options);
+
+// Makes a statement run its tasks in an order that `seed` determines, in the shortest steps.
+// `tasks_run` counts them.
+void RunTasksInTurn(uint64_t seed, int* tasks_run, RunOptions* options);
 
 // Fixed-width text of a result, as the scenario files hold it.
 std::string ToTable(const QueryResult& result);

@@ -66,7 +66,7 @@ absl::StatusOr<QueryResult> MemoryBackend::Run(const std::string& text,
   if (on_image_) {
     GRAPHDB_ASSIGN_OR_RETURN(options_.image, ImageOf(graph_.state));
     options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 1;
-    RunTasksInTurn(1, &tasks_, &options_.execute);
+    RunTasksInTurn(1, &tasks_, &options_);
   }
   return RunQuery(graph_, text, options_);
 }

@@ -40,7 +40,8 @@ _INNER = {
     "core/txn": [{"leader", "commit"}, {"client"}],
     "core/cypher": [{"value"}, {"api"}, {"parser"}, {"expression"}, {"library"}, {"binder"},
                     {"cost"}, {"runtime"}, {"operators"}, {"optimizer"}, {"planner"}, {""}],
-    "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"statement"},
+    "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"read_cache"},
+                     {"statement"},
                      {"schema", "members", "live", "backup", "feed"}, {"scrub"}, {"admin"},
                      {"node"}],
 }

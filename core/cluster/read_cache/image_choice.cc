@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_choice.h"
+#include "core/cluster/read_cache/image_choice.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 Task<bool> ImageChoice::Begin() {
   const uint64_t expected =
@@ -65,4 +65,4 @@ Task<bool> ImageChoice::Take(uint64_t reads) {
   co_return true;
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

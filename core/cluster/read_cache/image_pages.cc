@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_pages.h"
+#include "core/cluster/read_cache/image_pages.h"
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +13,7 @@
 #include "core/txn/client/read_status.h"
 #include "core/txn/client/shard_client.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 namespace {
 
 // A scan reads this many shards at a time, which bounds its pages in memory.
@@ -113,4 +113,4 @@ txn::AsyncOr<Pages> ImagePages::Next() {
   co_return pages;
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

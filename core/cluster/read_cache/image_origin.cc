@@ -1,11 +1,11 @@
-#include "core/cluster/statement/image_origin.h"
+#include "core/cluster/read_cache/image_origin.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/env/cache_files.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 std::string ImageOrigin::Name() const {
   const env::CacheFiles* const files = context_.env.cache_files;
@@ -29,4 +29,4 @@ bool ImageOrigin::WatchDamage() {
   return true;
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

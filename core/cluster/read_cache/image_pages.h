@@ -20,7 +20,7 @@
 #include "core/txn/client/graph_transaction.h"
 #include "core/txn/client/shard_client.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 using Lineages = std::map<ShardId, std::string>;  // as in ImagePage
 using Pages = std::vector<v1::ImagePage>;
@@ -55,4 +55,4 @@ class ImagePages {
   std::deque<Cursor> open_;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

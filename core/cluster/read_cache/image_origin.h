@@ -10,7 +10,7 @@
 
 #include "core/cluster/control/context.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 class ImageOrigin {
  public:
@@ -33,4 +33,4 @@ class ImageOrigin {
   uint64_t damage_changes_ = 0;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -10,11 +10,11 @@
 #include "core/cluster/control/context.h"
 #include "core/graph/schema.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::control {
 
 class CatalogCache {
  public:
-  explicit CatalogCache(const control::Context& context) : context_(context) {}
+  explicit CatalogCache(const Context& context) : context_(context) {}
 
   // Valid until the next call.
   const graph::Catalog& Get();
@@ -26,7 +26,7 @@ class CatalogCache {
  private:
   void ReadCounts();
 
-  const control::Context& context_;
+  const Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
   graph::Catalog of_image_;
   std::shared_ptr<const graph::Catalog> shared_;
@@ -34,4 +34,4 @@ class CatalogCache {
   std::optional<Instant> counted_at_;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::control

@@ -1,4 +1,4 @@
-#include "core/cluster/statement/saved_records.h"
+#include "core/cluster/read_cache/saved_records.h"
 
 #include <optional>
 
@@ -7,7 +7,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/piece_codec.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 namespace {
 
 // Before compression. A shorter frame ends its record.
@@ -57,4 +57,4 @@ absl::StatusOr<std::string> SavedRecords::Read() {
   return record;
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -11,11 +11,11 @@
 #include <optional>
 #include <string>
 
-#include "core/cluster/statement/image_reader.h"
-#include "core/cluster/statement/saved_records.h"
+#include "core/cluster/read_cache/image_reader.h"
+#include "core/cluster/read_cache/saved_records.h"
 #include "core/txn/client/transaction_manager.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 class ImageFile {
  public:
@@ -53,4 +53,4 @@ class ImageFile {
   Instant next_append_;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_file.h"
+#include "core/cluster/read_cache/image_file.h"
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +9,7 @@
 #include "core/env/workers.h"
 #include "core/storage/image/image_codec.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 namespace {
 
 constexpr int64_t kPausesPerSave = 10;  // times its duration
@@ -217,4 +217,4 @@ Task<void> ImageFile::Remove() {
   (void)co_await RepeatOnWorker(context_.env.workers, "image.remove", step);
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -9,11 +9,11 @@
 #include <cstdint>
 
 #include "core/base/ids.h"
-#include "core/cluster/statement/image_pages.h"
+#include "core/cluster/read_cache/image_pages.h"
 #include "core/storage/image/graph_image.h"
 #include "core/storage/image/image_space.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 // The state of the graph that an image shows.
 struct ImageDate {
@@ -46,4 +46,4 @@ txn::AsyncOr<image::ImageRef> ApplyChanges(const control::Context& context, imag
 // Where the journals do not suffice and it `may_scan`, it finds the changes among all versions.
 txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp ts, bool may_scan);
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

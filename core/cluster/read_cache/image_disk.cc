@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_disk.h"
+#include "core/cluster/read_cache/image_disk.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "core/env/cache_files.h"
 #include "core/env/workers.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 uint64_t ImageDisk::saved_bytes() const {
   return exists() ? context_.env.cache_files->saved_bytes() : 0;
@@ -39,4 +39,4 @@ void ImageDisk::Trim(absl::FunctionRef<uint64_t()> image_memory) {
                       [files, room] { return files->Trim(room), true; });
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

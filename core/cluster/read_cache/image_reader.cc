@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_reader.h"
+#include "core/cluster/read_cache/image_reader.h"
 
 #include <algorithm>
 #include <memory>
@@ -13,7 +13,7 @@
 #include "core/txn/client/read_status.h"
 #include "core/txn/client/shard_client.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 namespace {
 
 using Editor = std::shared_ptr<image::ImageEditor>;
@@ -212,4 +212,4 @@ txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp 
   co_return moved;
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "core/env/cache_files.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 class SavedRecords {
  public:
@@ -32,4 +32,4 @@ class SavedRecords {
   uint32_t checksum_ = 0;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

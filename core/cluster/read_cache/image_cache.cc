@@ -1,4 +1,4 @@
-#include "core/cluster/statement/image_cache.h"
+#include "core/cluster/read_cache/image_cache.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,7 +12,7 @@
 #include "core/env/workers.h"
 #include "core/storage/image/image_editor.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 namespace {
 
 // A load begins once statements have read this fraction of the graph from the shards.
@@ -385,4 +385,4 @@ void ImageCache::AddStats(WorkStats* stats) const {
   stats->read_cache.disk_bytes = disk_.bytes();
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -13,11 +13,11 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/cluster/statement/image_cache.h"
+#include "core/cluster/read_cache/image_cache.h"
 #include "core/cypher/api/query.h"
 #include "core/env/task.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 // Returns the plan of the statement for an image.
 using PlanForImage =
@@ -63,4 +63,4 @@ class ImageChoice {
   std::shared_ptr<const cypher::Plan> plan_;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

@@ -19,15 +19,15 @@
 #include "absl/strings/string_view.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/api/node_stats.h"
+#include "core/cluster/control/catalog_cache.h"
 #include "core/cluster/control/context.h"
-#include "core/cluster/statement/catalog.h"
-#include "core/cluster/statement/image_disk.h"
-#include "core/cluster/statement/image_file.h"
-#include "core/cluster/statement/image_origin.h"
-#include "core/cluster/statement/image_reader.h"
+#include "core/cluster/read_cache/image_disk.h"
+#include "core/cluster/read_cache/image_file.h"
+#include "core/cluster/read_cache/image_origin.h"
+#include "core/cluster/read_cache/image_reader.h"
 #include "core/txn/client/transaction_manager.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 class ImageCache {
  public:
@@ -49,7 +49,7 @@ class ImageCache {
 
   // The arguments outlive it.
   ImageCache(const control::Context& context, txn::TransactionManager& transactions,
-             CatalogCache& catalog)
+             control::CatalogCache& catalog)
       : context_(context), transactions_(transactions), catalog_(catalog) {}
 
   // Null if the statement had better read the shards.
@@ -108,7 +108,7 @@ class ImageCache {
 
   const control::Context& context_;
   txn::TransactionManager& transactions_;
-  CatalogCache& catalog_;
+  control::CatalogCache& catalog_;
   ImageListener listener_;  // may be null
   ImageOrigin origin_{context_};
   ImageDisk disk_{context_};
@@ -137,4 +137,4 @@ class ImageCache {
   ReadCacheStats totals_;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache

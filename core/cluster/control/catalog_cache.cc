@@ -1,4 +1,4 @@
-#include "core/cluster/statement/catalog.h"
+#include "core/cluster/control/catalog_cache.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/shard/index/counts.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::control {
 namespace {
 
 constexpr Duration kCountPeriod = Duration::Milliseconds(500);
@@ -102,4 +102,4 @@ void CatalogCache::ReadCounts() {
   catalog_ = std::move(now);
 }
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::control

@@ -10,7 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "core/cluster/control/context.h"
 
-namespace graphdb::cluster::statement {
+namespace graphdb::cluster::read_cache {
 
 class ImageDisk {
  public:
@@ -35,4 +35,4 @@ class ImageDisk {
   uint64_t damages_ = 0;
 };
 
-}  // namespace graphdb::cluster::statement
+}  // namespace graphdb::cluster::read_cache
