@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/slots.h"
 
 namespace graphdb::bench {
@@ -45,7 +45,7 @@ absl::Status ReadRows(const std::string& path, size_t columns, const Take& take)
 // The CSV files count from 0, which is not an element id.
 ElementId IdOf(uint32_t number) { return ElementId(uint64_t{number} + 1); }
 
-absl::Status WriteNodes(const std::string& path, migrate::SnapshotWriter* writer) {
+absl::Status WriteNodes(const std::string& path, snapshot::SnapshotWriter* writer) {
   std::vector<graph::Node> nodes;
   GRAPHDB_RETURN_IF_ERROR(ReadRows(path, 6, [&nodes](const Row& row) {
     uint32_t id = 0;
@@ -75,7 +75,7 @@ absl::Status WriteNodes(const std::string& path, migrate::SnapshotWriter* writer
   return absl::OkStatus();
 }
 
-absl::Status WriteRelationships(const std::string& path, migrate::SnapshotWriter* writer) {
+absl::Status WriteRelationships(const std::string& path, snapshot::SnapshotWriter* writer) {
   std::vector<std::tuple<Slot, ElementId, ElementId, int64_t>> edges;  // sorts as the keys do
   GRAPHDB_RETURN_IF_ERROR(ReadRows(path, 3, [&edges](const Row& row) {
     uint32_t start = 0;
@@ -103,13 +103,13 @@ absl::Status WriteRelationships(const std::string& path, migrate::SnapshotWriter
 }
 
 absl::Status Convert(const std::string& persons, const std::string& knows) {
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = std::string(32, 'b');
   header.snapshot_id = std::string(32, 'c');
   header.to_seq = kVersion;
   header.shards = 1;
   header.created_by = "csv_to_snapshot";
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   GRAPHDB_RETURN_IF_ERROR(WriteNodes(persons, &writer));
   GRAPHDB_RETURN_IF_ERROR(WriteRelationships(knows, &writer));
   writer.Finish();

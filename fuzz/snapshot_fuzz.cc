@@ -6,21 +6,21 @@
 
 #include "absl/status/status.h"
 #include "core/base/check.h"
-#include "core/migrate/snapshot_reader.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_reader.h"
+#include "core/snapshot/snapshot_writer.h"
 
 namespace graphdb::migrate {
 namespace {
 
-class Rewriter : public SnapshotSink {
+class Rewriter : public snapshot::SnapshotSink {
  public:
-  absl::Status OnHeader(const SnapshotHeader& header) override {
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override {
     writer_.emplace(header);
     return absl::OkStatus();
   }
-  absl::Status OnRecord(const SnapshotRecord& record) override {
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
     // The general decoder must accept whatever the fast parser delivers.
-    GRAPHDB_CHECK(SnapshotSink::OnRecord(record).ok());
+    GRAPHDB_CHECK(snapshot::SnapshotSink::OnRecord(record).ok());
     return writer_->Add(record);
   }
   storage::GraphDigest Finish() {
@@ -29,17 +29,17 @@ class Rewriter : public SnapshotSink {
   }
 
  private:
-  std::optional<SnapshotWriter> writer_;
+  std::optional<snapshot::SnapshotWriter> writer_;
 };
 
 }  // namespace
 }  // namespace graphdb::migrate
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  using graphdb::migrate::SnapshotReader;
+  using graphdb::snapshot::SnapshotReader;
   const absl::string_view bytes(reinterpret_cast<const char*>(data), size);
   graphdb::migrate::Rewriter sink;
-  SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   // In two pieces: where lines are cut must not matter.
   absl::Status fed = reader.Feed(bytes.substr(0, size / 2));
   if (fed.ok()) fed = reader.Feed(bytes.substr(size / 2));

@@ -56,12 +56,12 @@ absl::StatusOr<std::string> BackupSource::Read(uint64_t /*offset*/, uint64_t byt
   return text;
 }
 
-absl::Status BackupSource::Advance(SnapshotHeader* header) const {
+absl::Status BackupSource::Advance(snapshot::SnapshotHeader* header) const {
   const Piece& full = route_.pieces.full;
-  if (HistoryId(*header) != full.history || header->to_seq != full.to) {
+  if (snapshot::HistoryId(*header) != full.history || header->to_seq != full.to) {
     return absl::DataLossError(absl::StrCat(full.ObjectName(), " does not belong here; it has ",
                                             "timestamp ", header->to_seq.value(), " of history ",
-                                            HistoryId(*header)));
+                                            snapshot::HistoryId(*header)));
   }
   // The same moment has the same id, whichever pieces lead to it.
   header->snapshot_id = Sha256Of(absl::StrCat(full.history, route_.at.value()))
@@ -85,7 +85,8 @@ absl::Status BackupSource::Advance(SnapshotHeader* header) const {
   return absl::OkStatus();
 }
 
-absl::Status BackupSource::Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)> add) {
+absl::Status BackupSource::Next(
+    absl::FunctionRef<absl::Status(const snapshot::SnapshotRecord&)> add) {
   const size_t index = log_.position();
   const Piece& piece = route_.pieces.logs[index];
   const Timestamp from = index == 0 ? route_.pieces.full.to : route_.pieces.logs[index - 1].to;
@@ -96,7 +97,7 @@ absl::Status BackupSource::Next(absl::FunctionRef<absl::Status(const SnapshotRec
     if (at <= from || (at > to && !GRAPHDB_MUTANT("rule-B4.stops-at-moment")))
       return absl::OkStatus();
     for (const v1::TxnWrite& write : record.writes()) {
-      GRAPHDB_RETURN_IF_ERROR(ParseElementKey(write.key()).status());
+      GRAPHDB_RETURN_IF_ERROR(snapshot::ParseElementKey(write.key()).status());
       GRAPHDB_RETURN_IF_ERROR(add({write.key(), at, write.value(), write.tombstone()}));
     }
     return absl::OkStatus();

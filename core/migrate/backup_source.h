@@ -35,9 +35,9 @@ class BackupSource final : public env::ImportSource, public LaterChanges {
   // The text of the full snapshot. `offset` must follow the bytes of the last call.
   absl::StatusOr<std::string> Read(uint64_t offset, uint64_t bytes) override;
 
-  absl::Status Advance(SnapshotHeader* header) const override;
+  absl::Status Advance(snapshot::SnapshotHeader* header) const override;
   bool done() const override { return log_.done(); }
-  absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)> add) override;
+  absl::Status Next(absl::FunctionRef<absl::Status(const snapshot::SnapshotRecord&)> add) override;
 
  private:
   BackupSource(env::ObjectStore& store, cluster::backup::Route route, Pump pump,

@@ -63,7 +63,7 @@ absl::Status Restore::ReadPiece() {
     GRAPHDB_RETURN_IF_ERROR(sink_error_);
     return fed.ok() ? Then(&Restore::ReadPiece) : BlameFile(fed);
   }
-  absl::StatusOr<SnapshotSummary> summary = reader_.Finish();
+  absl::StatusOr<snapshot::SnapshotSummary> summary = reader_.Finish();
   GRAPHDB_RETURN_IF_ERROR(sink_error_);
   if (!summary.ok()) return BlameFile(summary.status());
   summary->header = file_.header;
@@ -74,9 +74,9 @@ absl::Status Restore::ReadPiece() {
 
 absl::Status Restore::ReadChanges() {
   if (ports_.changes->done()) return PlanSnapshot();
-  const absl::Status status = ports_.changes->Next([this](const SnapshotRecord& record) {
-    const uint64_t id = SplitElementKey(record.key).id;
-    if (RaisesAllocator(id)) file_.ids.Cover(id);
+  const absl::Status status = ports_.changes->Next([this](const snapshot::SnapshotRecord& record) {
+    const uint64_t id = snapshot::SplitElementKey(record.key).id;
+    if (snapshot::RaisesAllocator(id)) file_.ids.Cover(id);
     return OnRecord(record);
   });
   GRAPHDB_RETURN_IF_ERROR(sink_error_);
@@ -88,14 +88,15 @@ absl::Status Restore::ReadChanges() {
   return Then(&Restore::ReadChanges);
 }
 
-absl::Status Restore::OnHeader(const SnapshotHeader& of_file) {
-  const SnapshotHeader& header = file_.header = of_file;
+absl::Status Restore::OnHeader(const snapshot::SnapshotHeader& of_file) {
+  const snapshot::SnapshotHeader& header = file_.header = of_file;
   if (ports_.changes != nullptr) {
     sink_error_ = BlameFile(ports_.changes->Advance(&file_.header));
     GRAPHDB_RETURN_IF_ERROR(sink_error_);
   }
   // What stands in for a lost marker does not know the history.
-  if (marker_lost_ && folder_.marker) folder_.marker->source_history = RecoveredHistory(header);
+  if (marker_lost_ && folder_.marker)
+    folder_.marker->source_history = snapshot::RecoveredHistory(header);
   sink_error_ = BlameFile(CheckFileKind(header, options_.incremental));
   if (sink_error_.ok()) sink_error_ = AdmitFolder(folder_, header, options_.force_consistency);
   // A full snapshot may take hours to read, so it is refused now. A delta is judged once it is
@@ -115,7 +116,7 @@ absl::Status Restore::OnHeader(const SnapshotHeader& of_file) {
   return sink_error_;
 }
 
-absl::Status Restore::OnRecord(const SnapshotRecord& record) {
+absl::Status Restore::OnRecord(const snapshot::SnapshotRecord& record) {
   if (record.timestamp <= stage_above_) return absl::OkStatus();
   if (record.deleted && GRAPHDB_MUTANT("rule-M1.restore-tombstones")) return absl::OkStatus();
   const bool own_timestamp = !GRAPHDB_MUTANT("rule-M1.own-timestamp");

@@ -44,7 +44,7 @@
 #include "core/migrate/restore_check.h"
 #include "core/migrate/restore_derived.h"
 #include "core/migrate/restore_rules.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
@@ -56,14 +56,15 @@ class LaterChanges {
   virtual ~LaterChanges() = default;
 
   // Turns the snapshot's header into the one that a snapshot of the later moment would have.
-  virtual absl::Status Advance(SnapshotHeader* header) const = 0;
+  virtual absl::Status Advance(snapshot::SnapshotHeader* header) const = 0;
   virtual bool done() const = 0;
   // Passes on some more versions, in any order. After kUnavailable it may be called again.
-  virtual absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)> add) = 0;
+  virtual absl::Status Next(
+      absl::FunctionRef<absl::Status(const snapshot::SnapshotRecord&)> add) = 0;
 };
 
 // Held by shared_ptr: its own events keep it alive until `done` has been called.
-class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSink {
+class Restore : public std::enable_shared_from_this<Restore>, private snapshot::SnapshotSink {
  public:
   // Receives the marker that the engine now holds. It is kComplete unless the engine had been
   // ahead of the file (an unfinished later delta, or a repair from an older snapshot).
@@ -115,7 +116,7 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
   void Start();
 
   // From the first write to the engine on.
-  const SnapshotHeader& header() const { return file_.header; }
+  const snapshot::SnapshotHeader& header() const { return file_.header; }
   // After success.
   Outcome outcome() const { return outcome_; }
   const std::string& difference() const { return difference_; }
@@ -137,8 +138,8 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
   absl::Status Inspect();
   absl::Status ReadPiece();
   absl::Status ReadChanges();
-  absl::Status OnHeader(const SnapshotHeader& header) override;
-  absl::Status OnRecord(const SnapshotRecord& record) override;
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override;
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override;
 
   absl::Status PlanSnapshot();
   absl::Status StagedSnapshotChecked(const std::string& difference);
@@ -184,14 +185,14 @@ class Restore : public std::enable_shared_from_this<Restore>, private SnapshotSi
   FolderState folder_;
   bool marker_lost_ = false;
 
-  SnapshotReader reader_;
+  snapshot::SnapshotReader reader_;
   uint64_t offset_ = 0;
   ElementStager stager_;
   // Versions at or below this timestamp are not staged.
   Timestamp stage_above_;
   // An error of ours that passed through the reader, which would add a line number to it.
   absl::Status sink_error_;
-  SnapshotSummary file_;
+  snapshot::SnapshotSummary file_;
 
   std::optional<Comparison> comparison_;
   std::optional<DeltaCheck> delta_check_;

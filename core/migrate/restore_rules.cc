@@ -41,19 +41,20 @@ std::string DeltaCommand(const RestoreMarker& base) {
   return absl::StrCat("graphdb-cli snapshot create --incremental FILE --base ", base.snapshot_id);
 }
 
-std::string OtherSource(const RestoreMarker& base, const SnapshotHeader& header) {
+std::string OtherSource(const RestoreMarker& base, const snapshot::SnapshotHeader& header) {
   return absl::StrCat("the data folder holds a copy of database ", base.source_cluster,
                       ", but the file comes from database ", header.cluster);
 }
 
-bool SameHistory(const RestoreMarker& base, const SnapshotHeader& header) {
-  return base.source_cluster == header.cluster && base.source_history == RecoveredHistory(header);
+bool SameHistory(const RestoreMarker& base, const snapshot::SnapshotHeader& header) {
+  return base.source_cluster == header.cluster &&
+         base.source_history == snapshot::RecoveredHistory(header);
 }
 
-std::string OtherHistory(const RestoreMarker& base, const SnapshotHeader& header) {
+std::string OtherHistory(const RestoreMarker& base, const snapshot::SnapshotHeader& header) {
   return absl::StrCat("the data folder holds a copy of history ",
                       base.source_history.empty() ? base.source_cluster : base.source_history,
-                      ", but the file belongs to history ", HistoryId(header),
+                      ", but the file belongs to history ", snapshot::HistoryId(header),
                       ", because `cluster recover` ran on the database in between");
 }
 
@@ -93,7 +94,8 @@ absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repa
   return folder;
 }
 
-absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header, bool repair) {
+absl::Status AdmitFolder(const FolderState& folder, const snapshot::SnapshotHeader& header,
+                         bool repair) {
   const bool applied_last = folder.has_base() && folder.marker->snapshot_id == header.snapshot_id &&
                             folder.marker->to_seq == header.to_seq;
   if (folder.node_has_run && (repair || !applied_last)) {
@@ -108,7 +110,7 @@ absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header
   return absl::OkStatus();
 }
 
-absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental) {
+absl::Status CheckFileKind(const snapshot::SnapshotHeader& header, bool incremental) {
   if (header.delta == incremental) return absl::OkStatus();
   return absl::FailedPreconditionError(
       incremental ? "the file is a full snapshot, not a delta; restore it without --incremental"
@@ -116,7 +118,8 @@ absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental) {
                     "then apply this file with --incremental");
 }
 
-absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& header, bool repair) {
+absl::Status AdmitSnapshot(const FolderState& folder, const snapshot::SnapshotHeader& header,
+                           bool repair) {
   if (!folder.has_base()) return absl::OkStatus();
   const RestoreMarker& base = *folder.marker;
   if (repair && base.source_cluster != header.cluster) {
@@ -136,7 +139,7 @@ absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& head
                        : ""));
 }
 
-absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header) {
+absl::Status AdmitDelta(const FolderState& folder, const snapshot::SnapshotHeader& header) {
   if (!folder.has_base()) {
     return absl::FailedPreconditionError(
         absl::StrCat(folder.marker.has_value() ? "the restore of the full snapshot has not finished"
@@ -164,18 +167,20 @@ absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header)
   return absl::OkStatus();
 }
 
-std::vector<graph::UserRecord> UsersAfter(const FolderState& folder, const SnapshotHeader& header) {
+std::vector<graph::UserRecord> UsersAfter(const FolderState& folder,
+                                          const snapshot::SnapshotHeader& header) {
   const bool ignored = header.delta && GRAPHDB_MUTANT("rule-A4.delta-replaces-users");
   if (header.users.has_value() && !ignored) return *header.users;
   if (!folder.marker.has_value() || folder.marker->source_cluster != header.cluster) return {};
   return folder.marker->users;
 }
 
-RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSummary& file) {
+RestoreMarker MarkerAfterSnapshot(const FolderState& folder,
+                                  const snapshot::SnapshotSummary& file) {
   RestoreMarker marker;
   marker.snapshot_id = file.header.snapshot_id;
   marker.source_cluster = file.header.cluster;
-  marker.source_history = RecoveredHistory(file.header);
+  marker.source_history = snapshot::RecoveredHistory(file.header);
   if (!GRAPHDB_MUTANT("rule-M1.oracle-above-s")) marker.to_seq = file.header.to_seq;
   marker.id_bound = GRAPHDB_MUTANT("rule-M1.ids-above-largest") ? 1 : file.IdBound();
   marker.nodes = file.digest.nodes;
@@ -190,7 +195,7 @@ RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSumma
 }
 
 absl::StatusOr<RestoreMarker> MarkerAfterDelta(const RestoreMarker& base,
-                                               const SnapshotSummary& file,
+                                               const snapshot::SnapshotSummary& file,
                                                const GraphSums& change) {
   const absl::string_view hex = base.digest;
   Hash128 digest;

@@ -12,8 +12,8 @@
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
 #include "core/migrate/restore_entries.h"
-#include "core/migrate/snapshot_reader.h"
 #include "core/shard/restored_data.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
@@ -40,23 +40,27 @@ std::vector<storage::KeyRange> DerivedRanges();
 absl::StatusOr<FolderState> InspectFolder(const env::KvReader& engine, bool repair);
 
 // Refuses a delta unless `incremental` is set, and a full snapshot if it is.
-absl::Status CheckFileKind(const SnapshotHeader& header, bool incremental);
+absl::Status CheckFileKind(const snapshot::SnapshotHeader& header, bool incremental);
 // Refuses an engine that holds anything that no restore wrote, unless the file is the one that
 // was applied last and therefore changes nothing. `repair` also admits a graph without a marker.
-absl::Status AdmitFolder(const FolderState& folder, const SnapshotHeader& header, bool repair);
-absl::Status AdmitSnapshot(const FolderState& folder, const SnapshotHeader& header, bool repair);
-absl::Status AdmitDelta(const FolderState& folder, const SnapshotHeader& header);
+absl::Status AdmitFolder(const FolderState& folder, const snapshot::SnapshotHeader& header,
+                         bool repair);
+absl::Status AdmitSnapshot(const FolderState& folder, const snapshot::SnapshotHeader& header,
+                           bool repair);
+absl::Status AdmitDelta(const FolderState& folder, const snapshot::SnapshotHeader& header);
 
 // The users once the file is applied (rule A4). A file that does not state them leaves those of
 // the earlier files, so that it never opens the database.
-std::vector<graph::UserRecord> UsersAfter(const FolderState& folder, const SnapshotHeader& header);
+std::vector<graph::UserRecord> UsersAfter(const FolderState& folder,
+                                          const snapshot::SnapshotHeader& header);
 
 // The marker once the snapshot has replaced the folder's graph. If the folder was further ahead,
 // the marker is kDeltaPending, so that no node starts without the changes in between.
-storage::RestoreMarker MarkerAfterSnapshot(const FolderState& folder, const SnapshotSummary& file);
+storage::RestoreMarker MarkerAfterSnapshot(const FolderState& folder,
+                                           const snapshot::SnapshotSummary& file);
 // The marker once the delta is applied. `change` is DeltaCheck's result.
 absl::StatusOr<storage::RestoreMarker> MarkerAfterDelta(const storage::RestoreMarker& base,
-                                                        const SnapshotSummary& file,
+                                                        const snapshot::SnapshotSummary& file,
                                                         const GraphSums& change);
 
 }  // namespace graphdb::migrate

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/graph/element_digest.h"
 #include "core/migrate/testing/source_history.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 #include "core/storage/elements.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -85,7 +85,7 @@ class Folder {
 
   // Whether the graph at the timestamp of a full snapshot is the snapshot's.
   bool HasGraphOf(const std::string& snapshot) const {
-    const SnapshotSummary file = SummaryOf(snapshot);
+    const snapshot::SnapshotSummary file = SummaryOf(snapshot);
     storage::DigestScan scan(*kv_, storage::SlotSet::All(), file.header.to_seq,
                              graph::kDefaultDigestKey);
     while (!*scan.Step(1000)) {
@@ -95,7 +95,7 @@ class Folder {
 
   // Whether a node would start, with exactly the state of a full snapshot.
   bool Is(const std::string& snapshot) const {
-    const SnapshotSummary file = SummaryOf(snapshot);
+    const snapshot::SnapshotSummary file = SummaryOf(snapshot);
     const std::optional<RestoreMarker> found = marker();
     return found.has_value() && found->state == State::kComplete && HasGraphOf(snapshot) &&
            found->to_seq == file.header.to_seq && found->id_bound >= file.IdBound() &&
@@ -130,9 +130,9 @@ class Folder {
  private:
   static constexpr sim::ActorId kActor = sim::NodeActor(NodeId(0));
 
-  static SnapshotSummary SummaryOf(const std::string& file) {
+  static snapshot::SnapshotSummary SummaryOf(const std::string& file) {
     TextSource source(file);
-    return *VerifySnapshot(
+    return *snapshot::VerifySnapshot(
         [&](uint64_t offset, uint64_t bytes) { return source.Read(offset, bytes); });
   }
   Timestamp Newest() const {
@@ -226,9 +226,9 @@ TEST(RestoreTest, ASnapshotLeavesTheGraphAndTheMarker) {
 
 TEST(RestoreTest, OnlyASnapshotAloneIsKnownToLeaveNoGarbage) {
   struct BackupLog : LaterChanges {
-    absl::Status Advance(SnapshotHeader*) const override { return absl::OkStatus(); }
+    absl::Status Advance(snapshot::SnapshotHeader*) const override { return absl::OkStatus(); }
     bool done() const override { return read; }
-    absl::Status Next(absl::FunctionRef<absl::Status(const SnapshotRecord&)>) override {
+    absl::Status Next(absl::FunctionRef<absl::Status(const snapshot::SnapshotRecord&)>) override {
       read = true;
       return absl::OkStatus();
     }

@@ -7,8 +7,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_replace.h"
 #include "core/migrate/restore_rules.h"
-#include "core/migrate/snapshot_chain.h"
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_chain.h"
+#include "core/snapshot/snapshot_lines.h"
 #include "core/storage/restore_marker.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -23,8 +23,8 @@ constexpr char kHash[] =
     "$scrypt$ln=15,r=8,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 // `history` is one hex digit, and that of the cluster is c.
-SnapshotHeader HeaderOf(char history, uint64_t from, uint64_t to) {
-  SnapshotHeader header;
+snapshot::SnapshotHeader HeaderOf(char history, uint64_t from, uint64_t to) {
+  snapshot::SnapshotHeader header;
   header.cluster = std::string(32, 'c');
   header.snapshot_id = std::string(32, '1');
   header.delta = from != 0;
@@ -34,23 +34,23 @@ SnapshotHeader HeaderOf(char history, uint64_t from, uint64_t to) {
   return header;
 }
 
-SnapshotHeader HeaderWithUsers() {
-  SnapshotHeader header = HeaderOf('d', 8, 9);
+snapshot::SnapshotHeader HeaderWithUsers() {
+  snapshot::SnapshotHeader header = HeaderOf('d', 8, 9);
   header.history.parent = header.cluster;
   header.history.forked_at = Timestamp(7);
   header.users = {{"ann", Role::kAdmin, kHash}, {"bob", Role::kReader, ""}};
   return header;
 }
 
-std::string TextOf(const SnapshotHeader& header) {
+std::string TextOf(const snapshot::SnapshotHeader& header) {
   std::string text;
-  AppendLine(&text, header);
+  snapshot::AppendLine(&text, header);
   text.pop_back();
   return text;
 }
 
-FolderState FolderAfter(const SnapshotHeader& header) {
-  SnapshotSummary file;
+FolderState FolderAfter(const snapshot::SnapshotHeader& header) {
+  snapshot::SnapshotSummary file;
   file.header = header;
   return {.marker = MarkerAfterSnapshot({}, file)};
 }
@@ -63,16 +63,17 @@ TEST(SnapshotUsersTest, TheHeaderHasItsGoldenText) {
             R"("parent":"cccccccccccccccccccccccccccccccc","forked_at":7},"users":[)"
             R"({"name":"ann","role":"admin","password_hash":")" +
                 std::string(kHash) + R"("},{"name":"bob","role":"reader","password_hash":null}]})");
-  const absl::StatusOr<SnapshotLine> line = ParseLine(text);
+  const absl::StatusOr<snapshot::SnapshotLine> line = snapshot::ParseLine(text);
   ASSERT_TRUE(line.ok()) << line.status();
-  EXPECT_TRUE(std::get<SnapshotHeader>(*line) == HeaderWithUsers());
+  EXPECT_TRUE(std::get<snapshot::SnapshotHeader>(*line) == HeaderWithUsers());
 }
 
 TEST(SnapshotUsersTest, ADatabaseWithoutUsersRequiresNoFeature) {
-  SnapshotHeader header = HeaderOf('c', 0, 9);
+  snapshot::SnapshotHeader header = HeaderOf('c', 0, 9);
   header.users.emplace();
   EXPECT_THAT(TextOf(header), HasSubstr(R"("required_features":[],)"));
-  EXPECT_TRUE(std::get<SnapshotHeader>(ParseLine(TextOf(header)).value()) == header);
+  EXPECT_TRUE(std::get<snapshot::SnapshotHeader>(snapshot::ParseLine(TextOf(header)).value()) ==
+              header);
 }
 
 TEST(SnapshotUsersTest, InvalidUsersAndHistoriesAreRefused) {
@@ -87,7 +88,7 @@ TEST(SnapshotUsersTest, InvalidUsersAndHistoriesAreRefused) {
       {"\"id\":\"d", "\"id\":\"x", "field 'history': field 'id'"}};
   for (const std::vector<std::string>& edit : edits) {
     const std::string text = absl::StrReplaceAll(TextOf(HeaderWithUsers()), {{edit[0], edit[1]}});
-    EXPECT_THAT(std::string(ParseLine(text).status().message()), HasSubstr(edit[2]));
+    EXPECT_THAT(std::string(snapshot::ParseLine(text).status().message()), HasSubstr(edit[2]));
   }
 }
 
@@ -113,20 +114,20 @@ TEST(SnapshotUsersTest, ADeltaReplacesTheUsersOnlyIfItStatesThem) {
 }
 
 TEST(SnapshotHistoryTest, FilesOfDifferentHistoriesAreNotCombined) {
-  SnapshotHeader earlier_release = HeaderOf('c', 0, 8);
+  snapshot::SnapshotHeader earlier_release = HeaderOf('c', 0, 8);
   earlier_release.history = {};
-  for (const SnapshotHeader& full : {HeaderOf('c', 0, 8), earlier_release}) {
+  for (const snapshot::SnapshotHeader& full : {HeaderOf('c', 0, 8), earlier_release}) {
     const FolderState folder = FolderAfter(full);
-    const SnapshotHeader foreign = HeaderOf('d', 8, 9);
+    const snapshot::SnapshotHeader foreign = HeaderOf('d', 8, 9);
     EXPECT_TRUE(AdmitDelta(folder, HeaderOf('c', 8, 9)).ok());
     EXPECT_THAT(AdmitDelta(folder, foreign).ToString(), HasSubstr("belongs to history ddd"));
     EXPECT_FALSE(AdmitSnapshot(folder, HeaderOf('d', 0, 9), /*repair=*/true).ok());
-    EXPECT_TRUE(CheckSameHistory(HeaderOf('c', 8, 9), {full}).ok());
-    EXPECT_FALSE(CheckSameHistory(foreign, {foreign, full}).ok());
-    EXPECT_TRUE(CheckSameHistory(foreign, {full, foreign, HeaderOf('d', 0, 8)}).ok());
+    EXPECT_TRUE(snapshot::CheckSameHistory(HeaderOf('c', 8, 9), {full}).ok());
+    EXPECT_FALSE(snapshot::CheckSameHistory(foreign, {foreign, full}).ok());
+    EXPECT_TRUE(snapshot::CheckSameHistory(foreign, {full, foreign, HeaderOf('d', 0, 8)}).ok());
   }
   EXPECT_FALSE(AdmitDelta(FolderAfter(HeaderOf('d', 0, 8)), HeaderOf('c', 4, 5)).ok());
-  EXPECT_FALSE(CheckSameHistory(HeaderOf('d', 8, 9), {HeaderOf('c', 4, 8)}).ok());
+  EXPECT_FALSE(snapshot::CheckSameHistory(HeaderOf('d', 8, 9), {HeaderOf('c', 4, 8)}).ok());
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/graph/element_digest.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 #include "prod/milestone2/scratch_folder.h"
 #include "prod/terminal/progress.h"
@@ -25,7 +25,7 @@ constexpr char kNodeSection = '1';
 constexpr char kEdgeSection = '2';
 
 absl::Status AddEntry(absl::string_view entry_key, absl::string_view record,
-                      migrate::SnapshotWriter* writer) {
+                      snapshot::SnapshotWriter* writer) {
   GRAPHDB_ASSIGN_OR_RETURN(storage::LogicalKey key, storage::ParseLogicalKey(entry_key.substr(1)));
   if (entry_key[0] == kNodeSection) {
     GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(key.node, record));
@@ -55,7 +55,7 @@ absl::Status SortedGraph::WriteSnapshot(const std::string& file, uint64_t id_bou
                                         const std::vector<graph::IndexDefinition>& indexes) {
   const std::string ids =
       Sha256Of(absl::StrCat("milestone2 ", digest_.ToHex(), " ", id_bound)).ToHex();
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = ids.substr(0, ids.size() / 2);
   header.snapshot_id = ids.substr(ids.size() / 2);
   header.to_seq = kCommitTimestamp;
@@ -64,7 +64,7 @@ absl::Status SortedGraph::WriteSnapshot(const std::string& file, uint64_t id_bou
   header.indexes = indexes;
   header.created_by = "graphdb restore, from Milestone 2 data";
 
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   std::ofstream out(file, std::ios::binary);
   const auto written = [&] {
     return out.good() ? absl::OkStatus() : ScratchError(file, std::strerror(errno));

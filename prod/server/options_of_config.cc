@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/program_version.h"
-#include "core/migrate/node_seams.h"
 
 namespace graphdb::prod {
 namespace {
@@ -52,7 +51,7 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.scrub.bytes_per_second = config.scrub.bytes_per_second;
   options.zone = config.zone;
   options.holds_upgrade = config.holds_upgrade;
-  migrate::FillNodeSeams(absl::StrCat("graphdb ", VersionOf(config)), &options);
+  options.program = absl::StrCat("graphdb ", VersionOf(config));
   if (config.bolt.has_value()) options.bolt_address = config.bolt->advertised_addr.ToString();
   options.security_warnings = config::SecurityWarnings(config);
   options.warning_without_users = config::NoUsersWarning(config);

@@ -94,7 +94,7 @@ std::string Report(const RestoreOptions& options, const Restore& restore,
 }
 
 // Empty if the folder has the users that the source had at the file's timestamp.
-std::string UsersWarning(const RestoreOptions& options, const migrate::SnapshotHeader& header,
+std::string UsersWarning(const RestoreOptions& options, const snapshot::SnapshotHeader& header,
                          const RestoreMarker& marker) {
   constexpr absl::string_view kOpen =
       "the restored database is open to everyone until you run `graphdb-cli user add`";

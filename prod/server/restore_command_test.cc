@@ -86,7 +86,7 @@ class RestoreCommandTest : public ::testing::Test {
 
 TEST_F(RestoreCommandTest, TheGoldenFileIsRestored) {
   RestoreOptions options;
-  options.snapshot_file = "core/migrate/testdata/golden.gsnap.jsonl";
+  options.snapshot_file = "core/snapshot/testdata/golden.gsnap.jsonl";
   options.data_dir = data_;
   EXPECT_THAT(RestoreSnapshot(options).value_or(""), StartsWith("restored "));
   EXPECT_FALSE(fs::exists(data_ + "/" + kStagingName));

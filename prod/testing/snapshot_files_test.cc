@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -52,11 +52,11 @@ bool WaitForFile(const std::string& path) {
 
 // Nodes 1 to `nodes`, and these relationships, as (id, start, end).
 std::string FileOf(uint64_t nodes, const std::vector<std::vector<uint64_t>>& relationships) {
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = std::string(32, 'c');
   header.snapshot_id = std::string(32, 'a');
   header.to_seq = Timestamp(9);
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   std::map<std::string, uint64_t> ids;
   for (uint64_t i = 1; i <= nodes; ++i) ids[storage::NodeKey(ElementId(i))] = i;
   for (const auto& [key, i] : ids) {
@@ -78,7 +78,7 @@ std::string FileOf(uint64_t nodes, const std::vector<std::vector<uint64_t>>& rel
 // Every kind of damage: one status, 1, from both programs, with the file, the
 // place and what was expected; and nothing is made.
 TEST_F(SnapshotFilesTest, EveryDamageEndsWithTheSameStatus) {
-  const std::string good = ReadWholeFile(RunfilePath("core/migrate/testdata/golden.gsnap.jsonl"));
+  const std::string good = ReadWholeFile(RunfilePath("core/snapshot/testdata/golden.gsnap.jsonl"));
   const auto with = [&good](const std::string& from, const std::string& to) {
     const std::string out = absl::StrReplaceAll(good, {{from, to}});
     EXPECT_NE(out, good) << from;

@@ -10,7 +10,7 @@ bool ImportFile(Deployment& deployment, Operator& terminal, const migrate::Admin
   return terminal.Repeat("an import to finish", [&] {
     const auto run = static_cast<uint64_t>(deployment.now().nanoseconds());
     migrate::Importer importer(call, {.run = run});
-    migrate::SnapshotReader reader(&importer);
+    snapshot::SnapshotReader reader(&importer);
     absl::Status status = reader.Feed(file);
     if (status.ok()) status = reader.Finish().status();
     if (status.ok() || absl::IsCancelled(importer.cluster_error())) return status.ok();

@@ -5,7 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 
 namespace graphdb::sim {
 namespace {
@@ -15,8 +15,8 @@ constexpr size_t kLatestDeltas = 6;
 constexpr size_t kChainFiles = 44;
 constexpr size_t kOtherFiles = 16;
 
-struct CommitSink final : migrate::SnapshotSink {
-  absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+struct CommitSink final : snapshot::SnapshotSink {
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
     VersionHistory::Version version{record.timestamp, std::nullopt};
     if (!record.deleted) version.record.emplace(record.record);
     const bool first = commits[record.timestamp].emplace(record.key, version).second;
@@ -41,7 +41,7 @@ Task<bool> FileClient::Take(v1::SnapshotRequest request, Timestamp base, bool mu
   if (!must_succeed && result.response.error().code() != 0) co_return false;
   if (!caller_.Accept(result, "delta")) co_return false;
   CommitSink sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   const v1::SnapshotChunk& chunk = result.response.admin().snapshot();
   const absl::Status fed = reader.Feed(chunk.data());
   const auto summary = fed.ok() ? reader.Finish() : fed;
@@ -49,7 +49,7 @@ Task<bool> FileClient::Take(v1::SnapshotRequest request, Timestamp base, bool mu
     caller_.Fail(Violation{"delta", "a file is invalid: " + summary.status().ToString()});
     co_return false;
   }
-  const migrate::SnapshotHeader& header = summary->header;
+  const snapshot::SnapshotHeader& header = summary->header;
   // The default base is the oldest snapshot with a hold, which the operator may not have received.
   const bool named = request.base_timestamp() != 0 || !request.base_id().empty();
   if (header.delta != request.incremental() ||
@@ -127,7 +127,7 @@ Task<void> FileClient::Run() {
 
 MaybeViolation FileClient::Judge(const VersionHistory& model) const {
   for (const File& file : files_) {
-    const migrate::SnapshotHeader& header = file.header;
+    const snapshot::SnapshotHeader& header = file.header;
     std::map<Timestamp, VersionHistory::State> expected;
     if (header.delta) {
       expected = model.Commits(header.from_seq, header.to_seq);

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 #include "sim/history/caller.h"
 #include "sim/model/version_history.h"
 
@@ -25,7 +25,7 @@ class FileClient {
 
  private:
   struct File {
-    migrate::SnapshotHeader header;
+    snapshot::SnapshotHeader header;
     std::map<Timestamp, VersionHistory::State> commits;
     bool held = false;      // its hold was finished, and the operator has not tried to release it
     bool released = false;  // the release has succeeded

@@ -7,7 +7,7 @@
 namespace graphdb::sim {
 namespace {
 
-class CollectingSink final : public migrate::SnapshotSink {
+class CollectingSink final : public snapshot::SnapshotSink {
  public:
   absl::Status OnNode(const graph::Node& node, Timestamp ts) override {
     graph.nodes[node.id.value()] = {node, ts};
@@ -24,7 +24,7 @@ class CollectingSink final : public migrate::SnapshotSink {
 
 absl::StatusOr<SnapshotGraph> ReadSnapshot(absl::string_view file) {
   CollectingSink sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   GRAPHDB_RETURN_IF_ERROR(reader.Feed(file));
   SnapshotGraph out;
   GRAPHDB_ASSIGN_OR_RETURN(out.summary, reader.Finish());

@@ -5,14 +5,14 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "sim/model/graph_ledger.h"
 
 namespace graphdb::sim {
 
 struct SnapshotGraph {
   LedgerGraph graph;
-  migrate::SnapshotSummary summary;
+  snapshot::SnapshotSummary summary;
 };
 
 // Errors as SnapshotReader's.

@@ -10,16 +10,16 @@
 #include "absl/container/btree_map.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
-#include "core/migrate/snapshot_reader.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_reader.h"
+#include "core/snapshot/snapshot_writer.h"
 
 namespace graphdb::sim::rehearse {
 namespace {
 
 // The graph without its properties.
-class Outline final : public migrate::SnapshotSink {
+class Outline final : public snapshot::SnapshotSink {
  public:
-  absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override {
     return header.delta ? absl::InvalidArgumentError("this is a delta; expected a full snapshot")
                         : absl::OkStatus();
   }
@@ -28,8 +28,8 @@ class Outline final : public migrate::SnapshotSink {
         label_sets_.emplace(node.labels, label_sets_.size()).first->second;
     return absl::OkStatus();
   }
-  absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
-    const migrate::ElementKey key = migrate::SplitElementKey(record.key);
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
+    const snapshot::ElementKey key = snapshot::SplitElementKey(record.key);
     if (key.is_node) return SnapshotSink::OnRecord(record);
     if (!nodes_.contains(key.start) || !nodes_.contains(key.end)) {
       return absl::InvalidArgumentError("the relationship has a node that is not in the file");
@@ -96,13 +96,13 @@ class Outline final : public migrate::SnapshotSink {
   uint64_t room_ = 0;
 };
 
-class ChosenRecords final : public migrate::SnapshotSink {
+class ChosenRecords final : public snapshot::SnapshotSink {
  public:
-  ChosenRecords(const Outline& outline, migrate::SnapshotWriter& writer)
+  ChosenRecords(const Outline& outline, snapshot::SnapshotWriter& writer)
       : outline_(outline), writer_(writer) {}
 
-  absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
-    const migrate::ElementKey key = migrate::SplitElementKey(record.key);
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
+    const snapshot::ElementKey key = snapshot::SplitElementKey(record.key);
     const bool chosen = key.is_node ? outline_.IsChosen(key.id)
                                     : outline_.IsChosen(key.start) && outline_.IsChosen(key.end);
     return chosen ? writer_.Add(record) : absl::OkStatus();
@@ -110,14 +110,14 @@ class ChosenRecords final : public migrate::SnapshotSink {
 
  private:
   const Outline& outline_;
-  migrate::SnapshotWriter& writer_;
+  snapshot::SnapshotWriter& writer_;
 };
 
-class SizeLimit final : public migrate::SnapshotSink {
+class SizeLimit final : public snapshot::SnapshotSink {
  public:
   explicit SizeLimit(uint64_t elements_max) : elements_max_(elements_max) {}
 
-  absl::Status OnRecord(const migrate::SnapshotRecord&) override {
+  absl::Status OnRecord(const snapshot::SnapshotRecord&) override {
     if (++elements_ <= elements_max_) return absl::OkStatus();
     return absl::InvalidArgumentError(
         absl::StrCat("the graph has more than ", elements_max_, " nodes and relationships"));
@@ -128,8 +128,8 @@ class SizeLimit final : public migrate::SnapshotSink {
   uint64_t elements_ = 0;
 };
 
-absl::StatusOr<migrate::SnapshotSummary> ReadInto(ByteSource file, migrate::SnapshotSink* sink) {
-  migrate::SnapshotReader reader(sink);
+absl::StatusOr<snapshot::SnapshotSummary> ReadInto(ByteSource file, snapshot::SnapshotSink* sink) {
+  snapshot::SnapshotReader reader(sink);
   GRAPHDB_RETURN_IF_ERROR(file([&](absl::string_view bytes) { return reader.Feed(bytes); }));
   return reader.Finish();
 }
@@ -138,14 +138,14 @@ absl::StatusOr<migrate::SnapshotSummary> ReadInto(ByteSource file, migrate::Snap
 
 absl::StatusOr<GraphSample> SampleGraph(ByteSource file, uint64_t elements_max) {
   Outline outline;
-  GRAPHDB_ASSIGN_OR_RETURN(migrate::SnapshotSummary summary, ReadInto(file, &outline));
+  GRAPHDB_ASSIGN_OR_RETURN(snapshot::SnapshotSummary summary, ReadInto(file, &outline));
   GraphSample sample;
   sample.file_nodes = summary.digest.nodes;
   sample.file_relationships = summary.digest.edges;
   sample.parts = outline.Choose(elements_max);
   summary.header.users.reset();
   summary.header.history = {};
-  migrate::SnapshotWriter writer(summary.header);
+  snapshot::SnapshotWriter writer(summary.header);
   ChosenRecords records(outline, writer);
   GRAPHDB_RETURN_IF_ERROR(ReadInto(file, &records).status());
   writer.Finish();

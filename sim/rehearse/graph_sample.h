@@ -34,7 +34,7 @@ using ByteSink = absl::FunctionRef<absl::Status(absl::string_view bytes)>;
 using ByteSource = absl::FunctionRef<absl::Status(ByteSink)>;
 
 // Reads the file twice. `elements_max` limits nodes and relationships together. The errors are
-// those of `file` and of migrate::SnapshotReader.
+// those of `file` and of snapshot::SnapshotReader.
 absl::StatusOr<GraphSample> SampleGraph(ByteSource file, uint64_t elements_max);
 // Stops reading with InvalidArgument as soon as the graph exceeds the limit.
 absl::StatusOr<GraphSample> WholeGraph(ByteSource file, uint64_t elements_max);

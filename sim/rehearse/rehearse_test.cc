@@ -1,7 +1,7 @@
 // Goal: the parts of a rehearsal that need no simulated cluster are correct. Method: small scripts,
 // graphs and timelines with known results. //sim/tool:rehearse_test covers whole runs.
 #include "absl/strings/str_cat.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -116,11 +116,11 @@ TEST(ModelGraphTest, EvaluateReportsChangesAndUndoesThem) {
 
 // A ring of the nodes 1 to 10, and the isolated nodes 11 and 12.
 std::string RingSnapshot() {
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = header.snapshot_id = std::string(32, 'a');
   header.to_seq = Timestamp(1);
   header.shards = 1;
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   std::map<std::string, uint64_t> ids;
   for (uint64_t id = 1; id <= 12; ++id) ids[storage::NodeKey(ElementId(id))] = id;
   for (const auto& [key, id] : ids) {

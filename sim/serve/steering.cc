@@ -11,7 +11,7 @@
 #include "core/base/check.h"
 #include "core/cypher/parser/parser.h"
 #include "core/graph/proto_convert.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 
 namespace graphdb::sim {
 namespace {
@@ -30,7 +30,7 @@ CALL (made) {
 } )";
 
 // The parameters of kCreateAll.
-class ElementLists final : public migrate::SnapshotSink {
+class ElementLists final : public snapshot::SnapshotSink {
  public:
   absl::Status OnNode(const graph::Node& node, Timestamp) override {
     places_[node.id] = Value::Integer(static_cast<int64_t>(nodes_.size()));
@@ -102,7 +102,7 @@ v1::QueryRequest StandInFor(const Steering& steering, absl::string_view snapshot
       absl::StrCat(resets ? kDeleteAll : "", creates ? kCreateAll : "", "RETURN true AS done"));
   if (!creates) return query;
   ElementLists lists;
-  migrate::SnapshotReader reader(&lists);
+  snapshot::SnapshotReader reader(&lists);
   GRAPHDB_CHECK_OK(reader.Feed(snapshot));
   GRAPHDB_CHECK_OK(reader.Finish().status());
   graph::ToProto(lists.Parameters(), query.mutable_parameters());

@@ -13,7 +13,6 @@
 #include "core/cluster/node/node.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/entry_load.h"
-#include "core/migrate/node_seams.h"
 #include "core/raft/codec.h"
 #include "core/raft/group.h"
 #include "core/shard/timestamp_oracle.h"
@@ -84,7 +83,7 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.answer_question = [self = options.self](const std::string& question, auto done) {
     done(NodeName(self) + ": " + question);
   };
-  migrate::FillNodeSeams("graphdb-sim", &node);
+  node.program = "graphdb-sim";
   if (snapshot_page_entries != 0) node.snapshot_page_entries = snapshot_page_entries;
   node.self = options.self;
   node.memory_budget_bytes = options.knobs.memory_budget_bytes;

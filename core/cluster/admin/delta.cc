@@ -69,10 +69,10 @@ absl::StatusOr<const control::HoldView*> ChooseHold(const std::vector<control::H
                                                     kTakeFullSnapshot));
 }
 
-absl::Status AddRecord(const v1::ChangeRecord& record, const SnapshotHeader& header,
+absl::Status AddRecord(const v1::ChangeRecord& record, const snapshot::SnapshotHeader& header,
                        FileStream* file) {
   const Timestamp ts(record.commit_ts());
-  if (ts <= header.from || ts > header.at) return absl::OkStatus();
+  if (ts <= header.from_seq || ts > header.to_seq) return absl::OkStatus();
   for (const v1::TxnWrite& write : record.writes()) {
     GRAPHDB_RETURN_IF_ERROR(file->Add({write.key(), ts, write.value(), write.tombstone()}));
   }
@@ -96,7 +96,7 @@ struct Backlog {
   uint64_t done = 0;
 };
 
-Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, SnapshotHeader header,
+Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, snapshot::SnapshotHeader header,
                              Backlog* backlog, FileStream* file) {
   v1::ReadChanges& range = backlog->ranges[shard.value()];
   while (range.first() < range.end()) {
@@ -135,17 +135,18 @@ Task<absl::Status> CopyShard(control::JobRef job, ShardId shard, SnapshotHeader 
 }
 
 // The base may hold writes that a recovery has lost, and no delta would remove them (rule C4).
-absl::Status CheckHistory(const v1::SnapshotRequest& request, const SnapshotHeader& header) {
+absl::Status CheckHistory(const v1::SnapshotRequest& request,
+                          const snapshot::SnapshotHeader& header) {
   const graph::History& history = header.history;
   const bool named = !request.base_history().empty();
   const bool same = !named || request.base_history() == history.id;
-  if (same && header.from >= history.forked_at) return absl::OkStatus();
+  if (same && header.from_seq >= history.forked_at) return absl::OkStatus();
   if (GRAPHDB_MUTANT("rule-C4.delta-same-history")) return absl::OkStatus();
-  std::string base = absl::StrCat("has timestamp ", header.from.value());
+  std::string base = absl::StrCat("has timestamp ", header.from_seq.value());
   if (!same) base = "belongs to history " + absl::CHexEscape(request.base_history().substr(0, 64));
   std::string current = absl::StrCat("the history of this database is ", history.id);
   if (!history.parent.empty()) {
-    const bool restored = history.id == absl::BytesToHexString(header.cluster_id);
+    const bool restored = history.id == header.cluster;
     current = absl::StrCat(restored ? "a restore" : "`cluster recover`", " began the new history ",
                            history.id, " at timestamp ", history.forked_at.value());
   }
@@ -155,21 +156,23 @@ absl::Status CheckHistory(const v1::SnapshotRequest& request, const SnapshotHead
 
 // Fills the base of `header` and returns the records that may lie between the two timestamps.
 absl::StatusOr<Backlog> Plan(const v1::SnapshotRequest& request,
-                             const control::ControlReplies& replies, SnapshotHeader* header) {
+                             const control::ControlReplies& replies,
+                             snapshot::SnapshotHeader* header) {
   std::vector<control::HoldView> holds = control::MergeHolds(replies);
   // An interrupted recovery leaves holds of the earlier history behind.
   std::erase_if(holds, [header](const control::HoldView& hold) {
     return hold.info.timestamp() < header->history.forked_at.value() &&
            !GRAPHDB_MUTANT("rule-C4.delta-same-history");
   });
-  GRAPHDB_ASSIGN_OR_RETURN(header->from, ChooseBase(request, holds, &header->base_id));
+  GRAPHDB_ASSIGN_OR_RETURN(header->from_seq, ChooseBase(request, holds, &header->base));
   GRAPHDB_RETURN_IF_ERROR(CheckHistory(request, *header));
-  if (header->from >= header->at) {
+  if (header->from_seq >= header->to_seq) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the base has timestamp ", header->from.value(),
-                     ", which this database has not reached; it is at ", header->at.value()));
+        absl::StrCat("the base has timestamp ", header->from_seq.value(),
+                     ", which this database has not reached; it is at ", header->to_seq.value()));
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const control::HoldView* const hold, ChooseHold(holds, header->from));
+  GRAPHDB_ASSIGN_OR_RETURN(const control::HoldView* const hold,
+                           ChooseHold(holds, header->from_seq));
   Backlog backlog;
   backlog.ranges.resize(replies.size());
   for (size_t shard = 0; shard < hold->first_change.size(); ++shard) {
@@ -204,9 +207,9 @@ Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp 
                          "cannot be the base of a delta: ", cause);
 }
 
-control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header) {
+control::JobResult WriteDelta(control::JobRef job, snapshot::SnapshotHeader header) {
   const v1::SnapshotRequest& request = job->request.snapshot();
-  const std::string cluster = absl::BytesToHexString(header.cluster_id);
+  const std::string cluster = header.cluster;
   if (!request.base_cluster().empty() && request.base_cluster() != cluster) {
     co_return absl::FailedPreconditionError(
         absl::StrCat("the base is a snapshot of cluster ",
@@ -214,23 +217,22 @@ control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header) {
                      ", but this is cluster ", cluster, kTakeFullSnapshot));
   }
   v1::ShardControl close;
-  close.set_close(header.at.value());
+  close.set_close(header.to_seq.value());
   const std::function<bool(const v1::ShardControlReply&)> resolved =
-      [at = header.at](const auto& reply) { return reply.resolved() >= at.value(); };
+      [at = header.to_seq](const auto& reply) { return reply.resolved() >= at.value(); };
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
                               co_await control::ControlUntil(job, close, resolved));
   for (const v1::ShardControlReply& reply : replies) {
     // The other side may be writing below the delta's timestamp.
     if (!shard::ServesClients(reply.live().role().mode()) ||
-        header.at.value() < reply.live().serves_from()) {
+        header.to_seq.value() < reply.live().serves_from()) {
       co_return absl::UnavailableError("a live migration is changing its primary");
     }
   }
   header.delta = true;
   GRAPHDB_CO_ASSIGN_OR_RETURN(Backlog backlog, Plan(request, replies, &header));
-  FileStream file(job);
-  GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
-  for (uint16_t shard = 0; shard < header.num_shards; ++shard) {
+  FileStream file(job, header);
+  for (uint16_t shard = 0; shard < header.shards; ++shard) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyShard(job, ShardId(shard), header, &backlog, &file));
   }
   co_return file.Finish();

@@ -5,13 +5,13 @@
 
 #include <string>
 
-#include "core/cluster/api/snapshot_service.h"
 #include "core/cluster/control/context.h"
+#include "core/snapshot/snapshot_lines.h"
 
 namespace graphdb::cluster::admin {
 
 // `header` describes the new timestamp; the base comes from the job's request.
-control::JobResult WriteDelta(control::JobRef job, SnapshotHeader header);
+control::JobResult WriteDelta(control::JobRef job, snapshot::SnapshotHeader header);
 
 // Tells whether the file of timestamp `at`, which has no hold because of `cause`, can be a base.
 Task<std::string> WarningWithoutHold(const control::Context& context, Timestamp at,

@@ -4,33 +4,29 @@
 // Deterministic thread only.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <utility>
 
-#include "core/cluster/api/snapshot_service.h"
 #include "core/cluster/control/context.h"
+#include "core/snapshot/snapshot_writer.h"
 
 namespace graphdb::cluster::admin {
 
 class FileStream {
  public:
-  explicit FileStream(control::JobRef job)
-      : job_(std::move(job)), writer_(job_->context.options.make_snapshot_writer()) {}
-
-  absl::Status Begin(const SnapshotHeader& header) {
-    timestamp_ = header.at;
+  FileStream(control::JobRef job, const snapshot::SnapshotHeader& header)
+      : job_(std::move(job)), writer_(header), timestamp_(header.to_seq) {
     chunk_.set_snapshot_id(header.snapshot_id);
-    return writer_->Begin(header, chunk_.mutable_data());
   }
 
-  absl::Status Add(const ElementVersion& element) {
+  absl::Status Add(const snapshot::SnapshotRecord& element) {
     ++records_;
-    return writer_->Add(element, chunk_.mutable_data());
+    return writer_.Add(element);
   }
 
   // Call between pages. Sends a chunk once one is full, and lets other events run.
   Task<absl::Status> Flush(const char* phase, double done) {
+    chunk_.mutable_data()->append(writer_.TakeOutput());
     if (chunk_.data().size() >= job_->context.options.tuning.snapshot_piece_bytes) {
       chunk_.set_phase(phase);
       chunk_.set_phase_done(done);
@@ -41,8 +37,9 @@ class FileStream {
   }
 
   // Returns the last response.
-  absl::StatusOr<v1::ClientResponse> Finish() {
-    GRAPHDB_RETURN_IF_ERROR(writer_->Finish(chunk_.mutable_data()));
+  v1::ClientResponse Finish() {
+    writer_.Finish();
+    chunk_.mutable_data()->append(writer_.TakeOutput());
     chunk_.set_phase_done(1);
     v1::ClientResponse last = TakeChunk();
     last.set_commit_timestamp(timestamp_.value());
@@ -58,7 +55,7 @@ class FileStream {
   }
 
   const control::JobRef job_;
-  const std::unique_ptr<SnapshotFileWriter> writer_;
+  snapshot::SnapshotWriter writer_;
   v1::SnapshotChunk chunk_;
   Timestamp timestamp_;
   uint64_t records_ = 0;

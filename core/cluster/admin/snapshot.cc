@@ -28,7 +28,7 @@ namespace {
 constexpr Duration kDawdlesFor = Duration::Seconds(2);
 
 struct Plan {
-  SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   shard::ShardMap map;
   v1::Schema schema;                     // as ReadMeta found it
   std::vector<graph::UserRecord> users;  // likewise
@@ -53,8 +53,9 @@ Task<absl::Status> ReadMeta(const control::Context& context, Plan* plan) {
   }
   plan->map = *std::move(map);
   plan->schema = meta.schema();
-  plan->header.cluster_id = context.identity.cluster_id;
-  plan->header.num_shards = context.options.num_shards;
+  plan->header.cluster = absl::BytesToHexString(context.identity.cluster_id);
+  plan->header.created_by = context.options.program;
+  plan->header.shards = context.options.num_shards;
   plan->header.id_bound = meta.id_bound();
   plan->header.history = HistoryOf(meta);
   plan->users = control::UsersOf(meta);
@@ -76,21 +77,21 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
   } else if (!taken.ok()) {
     co_return taken;
   }
-  SnapshotHeader& header = plan->header;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(header.at, co_await context.router.GetTimestamp());
-  if (early != Timestamp()) header.at = early;
+  snapshot::SnapshotHeader& header = plan->header;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(header.to_seq, co_await context.router.GetTimestamp());
+  if (early != Timestamp()) header.to_seq = early;
   // A commit at a spare timestamp may still use a later id, so readers also cover the elements.
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
   if (header.history != HistoryOf(before)) co_return RecoveredError();
   header.indexes = schema::InForceThroughout(before.schema(), plan->schema);
   if (plan->hold == nullptr) {
-    Random random = context.env.random.Stream("cluster.snapshot", header.at.value());
+    Random random = context.env.random.Stream("cluster.snapshot", header.to_seq.value());
     header.snapshot_id = absl::StrFormat("%032x", random.Next());
     co_return absl::OkStatus();
   }
   header.snapshot_id = plan->hold->id();
   if (delta) co_return absl::OkStatus();
-  const absl::Status set = co_await plan->hold->SetTimestamp(header.at, header.id_bound,
+  const absl::Status set = co_await plan->hold->SetTimestamp(header.to_seq, header.id_bound,
                                                              schema::ToProto(header.indexes));
   co_return absl::IsFailedPrecondition(set) ? absl::OkStatus() : set;  // Finish reports that
 }
@@ -108,7 +109,7 @@ Task<absl::Status> PlanResumedFile(const control::Context& context, std::string 
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMeta(context, plan));
   if (hold->info.timestamp() < plan->header.history.forked_at.value()) co_return RecoveredError();
-  plan->header.at = Timestamp(hold->info.timestamp());
+  plan->header.to_seq = Timestamp(hold->info.timestamp());
   plan->header.id_bound = hold->id_bound;
   plan->header.indexes = schema::FromProto(hold->indexes);
   plan->header.snapshot_id = id;
@@ -116,13 +117,13 @@ Task<absl::Status> PlanResumedFile(const control::Context& context, std::string 
   co_return co_await plan->hold->Renew();
 }
 
-control::JobResult WriteFull(control::JobRef job, SnapshotHeader header, shard::ShardMap map) {
+control::JobResult WriteFull(control::JobRef job, snapshot::SnapshotHeader header,
+                             shard::ShardMap map) {
   const control::Context& context = job->context;
-  FileStream file(job);
-  GRAPHDB_CO_RETURN_IF_ERROR(file.Begin(header));
-  control::SnapshotSource source(context, std::move(map), header.at);
+  FileStream file(job, header);
+  control::SnapshotSource source(context, std::move(map), header.to_seq);
   source.YieldToClients();
-  const control::SnapshotSource::Visit add = [&file](const ElementVersion& e) {
+  const control::SnapshotSource::Visit add = [&file](const snapshot::SnapshotRecord& e) {
     return file.Add(e);
   };
   while (!source.done()) {
@@ -178,12 +179,13 @@ absl::Status CheckSnapshotRequest(const v1::SnapshotRequest& request) {
 Task<std::string> Conclude(control::JobRef job, Plan* plan) {
   const v1::SnapshotRequest& request = job->request.snapshot();
   if (plan->hold != nullptr) {
-    const absl::Status finished = co_await plan->hold->Finish(plan->header.at);
+    const absl::Status finished = co_await plan->hold->Finish(plan->header.to_seq);
     plan->no_hold = std::string(finished.message());
   }
   std::vector<std::string> warnings;
   if (!plan->no_hold.empty()) {
-    std::string text = co_await WarningWithoutHold(job->context, plan->header.at, plan->no_hold);
+    std::string text =
+        co_await WarningWithoutHold(job->context, plan->header.to_seq, plan->no_hold);
     warnings.push_back(std::move(text));
   }
   if (request.users() == v1::SnapshotRequest::USERS_UNSET && !IsExport(request) &&
@@ -199,9 +201,6 @@ Task<std::string> Conclude(control::JobRef job, Plan* plan) {
 
 control::JobResult Snapshot(control::JobRef job) {
   const v1::SnapshotRequest& request = job->request.snapshot();
-  if (job->context.options.make_snapshot_writer == nullptr) {
-    co_return absl::UnimplementedError("this program writes no snapshots");
-  }
   GRAPHDB_CO_RETURN_IF_ERROR(CheckSnapshotRequest(request));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MigrationRoute role,
                               co_await live::ConfirmedRole(job->context));
@@ -219,7 +218,7 @@ control::JobResult Snapshot(control::JobRef job) {
   absl::StatusOr<v1::ClientResponse> last = co_await PlanAndWrite(job, &plan);
   if (!last.ok()) {
     if (plan.hold == nullptr) co_return last;
-    if (IsExport(request) && plan.header.at != Timestamp()) {
+    if (IsExport(request) && plan.header.to_seq != Timestamp()) {
       plan.hold->StopRenewing();
     } else {
       plan.hold->ReleaseInBackground();

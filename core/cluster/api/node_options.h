@@ -11,7 +11,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
-#include "core/cluster/api/snapshot_service.h"
+#include "core/cluster/api/founding_state.h"
 #include "core/cluster/api/tuning.h"
 #include "core/env/kv_engine.h"
 #include "core/env/time.h"
@@ -30,20 +30,6 @@ struct PeerSpec {
   std::string raft_address;    // as configured: part of what all nodes must agree on
   std::string client_address;  // sharding.cluster_nodes; shown to clients as leader hint
   bool removed = false;        // it has left the cluster; only its number is kept
-};
-
-// What a founder starts from: 0 on a fresh disk; on a disk that was restored
-// into, above everything restored (rule M1).
-struct FoundingState {
-  bool restored = false;  // the engine holds a snapshot's data, and no cluster has it yet
-  uint64_t oracle_bound = 0;
-  uint64_t id_bound = 0;
-  std::string source_cluster;                   // of the restored file, 32 hex digits
-  Timestamp source_through;                     // its timestamp
-  std::vector<graph::IndexDefinition> indexes;  // of the restored file
-  std::string source_history = {};              // empty for the source's first history
-  std::vector<graph::UserRecord> users = {};
-  bool without_garbage = false;  // each key has one version, which is live
 };
 
 // How long holds last and how much they may keep.
@@ -120,11 +106,10 @@ struct NodeOptions {
   uint64_t log_bytes_max = 256u << 20;  // beyond it the engine is asked to flush
   uint64_t log_entries_kept = 1024;     // per group after compaction, for slow followers
   uint32_t txn_life_periods = 60;       // as in txn::ShardLeaderOptions
-  // Reads what a restore left in the engine. An error, an unfinished restore's for
-  // one, refuses the start of a node that is no member yet. Null: none.
-  std::function<absl::StatusOr<FoundingState>(const env::KvReader&)> founding_state;
-  // Writes snapshot files. Null: snapshots are refused.
-  MakeSnapshotWriter make_snapshot_writer;
+  // An error refuses the start of a node that is no member yet.
+  std::function<absl::StatusOr<FoundingState>(const env::KvReader&)> founding_state =
+      ReadFoundingState;
+  std::string program = "graphdb";         // as the header of a snapshot file names it
   uint32_t snapshot_page_entries = 2'000;  // read at once
   // The newest cluster version that this program knows: more in the simulator alone.
   uint32_t newest_version = shard::kNewestClusterVersion;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -66,7 +67,6 @@ FullRun::FullRun(const control::Context& context, v1::MetaStateView meta, v1::Ru
       store_(std::move(store)),
       progress_(*progress),
       writer_(*store_, context.env.workers, PieceOfRun(run_), OptionsOfRun(context, backup_hold_)),
-      file_(context.options.make_snapshot_writer()),
       may_be_recorded_(run_.full().parts() > 0 || IsAtSwitch()),
       any_role_(IsAtSwitch()) {
   if (run_.full().parts() == 0) run_.set_encoder(EncoderVersion());
@@ -89,19 +89,20 @@ void FullRun::LeaveVersions() {
 }
 
 // `meta` was read after the timestamp was issued.
-SnapshotHeader FullRun::HeaderOf(v1::MetaStateView meta) const {
+snapshot::SnapshotHeader FullRun::HeaderOf(v1::MetaStateView meta) const {
   if (IsAtSwitch()) {
     meta.set_id_bound(run_.id_bound());
     *meta.mutable_schema()->mutable_indexes() = run_.catalog().indexes();
     *meta.mutable_users()->mutable_users() = run_.catalog().users();
   }
-  SnapshotHeader header;
-  header.cluster_id = context_.identity.cluster_id;
-  header.at = Timestamp(run_.full().moment().timestamp());
-  header.num_shards = context_.options.num_shards;
+  snapshot::SnapshotHeader header;
+  header.cluster = absl::BytesToHexString(context_.identity.cluster_id);
+  header.created_by = context_.options.program;
+  header.to_seq = Timestamp(run_.full().moment().timestamp());
+  header.shards = context_.options.num_shards;
   header.id_bound = meta.id_bound();
   header.snapshot_id =
-      absl::StrFormat("%s%016x", backup_hold_.id().substr(0, 16), header.at.value());
+      absl::StrFormat("%s%016x", backup_hold_.id().substr(0, 16), header.to_seq.value());
   header.indexes = schema::InForceThroughout((IsAtSwitch() ? meta : meta_).schema(), meta.schema());
   header.history = control::HistoryOf(meta);
   header.users = control::UsersOf(meta);
@@ -118,7 +119,8 @@ Task<absl::Status> FullRun::Open() {
   if (meta.copy().phase() != v1::COPY_IDLE) co_return absl::AbortedError("an import is running");
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta));
   GRAPHDB_CO_ASSIGN_OR_RETURN(shard::ShardMap map, shard::ShardMap::FromProto(meta.map()));
-  GRAPHDB_CO_RETURN_IF_ERROR(file_->Begin(HeaderOf(meta), writer_.data()));
+  file_.emplace(HeaderOf(meta));
+  TakeOutput();
   source_.emplace(context_, std::move(map), at, run_.cursor());
   if (any_role_) source_->ReadInAnyRole();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckGraphIsKept());
@@ -145,7 +147,10 @@ Task<absl::Status> FullRun::CheckGraphIsKept() {
 
 Task<absl::Status> FullRun::Resume() {
   writer_.data()->clear();  // the first part has the true header
-  if (run_.encoder() != EncoderVersion() || !file_->Restore(run_.file_state())) {
+  ByteReader state(run_.file_state());
+  absl::string_view program;
+  if (run_.encoder() != EncoderVersion() || !state.Bytes(&program) ||
+      program != context_.options.program || !file_->Restore(&state) || !state.empty()) {
     co_return absl::AbortedError("another version of the program began the full snapshot");
   }
   if (!run_.versions_hold().empty()) {
@@ -190,9 +195,11 @@ bool FullRun::IsPartFull() {
 }
 
 Task<absl::Status> FullRun::CopyElements() {
-  const control::SnapshotSource::Visit add = [this](const ElementVersion& element) {
+  const control::SnapshotSource::Visit add = [this](const snapshot::SnapshotRecord& element) {
     ++elements_in_part_;
-    return file_->Add(element, writer_.data());
+    absl::Status added = file_->Add(element);
+    TakeOutput();
+    return added;
   };
   const auto is_full = [this] { return elements_in_part_ > 0 && IsPartFull(); };
   source_->PauseWhen(is_full);
@@ -207,7 +214,10 @@ Task<absl::Status> FullRun::CopyElements() {
 
 Task<absl::Status> FullRun::EndPart() {
   elements_in_part_ = 0;
-  run_.set_file_state(file_->Save(writer_.data()));
+  run_.clear_file_state();
+  PutBytes(run_.mutable_file_state(), context_.options.program);
+  file_->Save(run_.mutable_file_state());
+  TakeOutput();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await writer_.Flush());
   progress_.full_bytes = writer_.stored_bytes();
   progress_.hashed_full = run_.full().moment().timestamp();
@@ -255,7 +265,8 @@ Task<absl::Status> FullRun::RecordCheckpoint() {
 
 Task<absl::Status> FullRun::Finish() {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckGraphIsKept());
-  GRAPHDB_CO_RETURN_IF_ERROR(file_->Finish(writer_.data()));
+  file_->Finish();
+  TakeOutput();
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(backup_hold_, meta_));
   const Edit mark = [this](const v1::MetaStateView&, v1::BackupState* state) {

@@ -16,10 +16,10 @@
 #include <memory>
 #include <optional>
 
-#include "core/cluster/api/snapshot_service.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/control/hold.h"
 #include "core/cluster/control/snapshot_source.h"
+#include "core/snapshot/snapshot_writer.h"
 
 namespace graphdb::cluster::backup {
 
@@ -45,13 +45,14 @@ class FullRun {
 
  private:
   bool IsAtSwitch() const { return run_.has_catalog(); }
-  SnapshotHeader HeaderOf(v1::MetaStateView meta) const;
+  snapshot::SnapshotHeader HeaderOf(v1::MetaStateView meta) const;
   Task<absl::Status> Open();
   Task<absl::Status> CheckGraphIsKept();
   Task<absl::Status> Resume();
   // Computes the checksums of the parts that other nodes have stored.
   Task<absl::Status> ReadBackParts();
   Task<absl::Status> CopyElements();
+  void TakeOutput() { writer_.data()->append(file_->TakeOutput()); }
   bool IsPartFull();
   Task<absl::Status> EndPart();
   Task<absl::Status> RecordCheckpoint();
@@ -64,7 +65,7 @@ class FullRun {
   const StoreRef store_;
   Progress& progress_;
   PieceWriter writer_;
-  const std::unique_ptr<SnapshotFileWriter> file_;
+  std::optional<snapshot::SnapshotWriter> file_;  // from Open on
   std::optional<control::SnapshotSource> source_;
   std::shared_ptr<control::Hold> own_hold_;     // until there is a shared one
   std::shared_ptr<control::Hold> shared_hold_;  // the one that the checkpoint names

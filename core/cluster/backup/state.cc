@@ -131,7 +131,7 @@ std::vector<std::string> HolesOf(const v1::MetaStateView& meta) {
 }
 
 absl::StatusOr<StoreRef> OpenStore(const control::Context& context, const std::string& url) {
-  if (context.env.object_stores == nullptr || context.options.make_snapshot_writer == nullptr) {
+  if (context.env.object_stores == nullptr) {
     return absl::UnimplementedError("this program writes no backups");
   }
   return context.env.object_stores->Open(url);

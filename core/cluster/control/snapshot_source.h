@@ -11,12 +11,12 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/cluster/api/snapshot_service.h"
 #include "core/cluster/control/client_pace.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/copy_check.h"
 #include "core/env/task.h"
 #include "core/shard/shard_map.h"
+#include "core/snapshot/snapshot_record.h"
 
 namespace graphdb::cluster::control {
 
@@ -34,7 +34,7 @@ class SnapshotSource {
   // Requires !done().
   v1::SnapshotCursor Cursor() const;
 
-  using Visit = std::function<absl::Status(const ElementVersion&)>;
+  using Visit = std::function<absl::Status(const snapshot::SnapshotRecord&)>;
   // Reads the next page and visits its elements, on a worker. The last calls visit nothing, and
   // return kDataLoss if the pages were not complete. Requires !done().
   Task<absl::Status> Next(Visit visit);

@@ -43,15 +43,13 @@ v1::Identity ToProto(const Identity& identity, bool bootstrap) {
 }
 
 bool HoldsRestoredData(const NodeOptions& options, const env::KvReader& engine) {
-  if (options.founding_state == nullptr) return false;
   // The start checks have already reported a marker that cannot be read.
   const absl::StatusOr<FoundingState> state = options.founding_state(engine);
   return state.ok() && state->restored;
 }
 
 bool HoldsRestoredUsers(const NodeOptions& options, const env::KvReader& engine) {
-  if (options.founding_state == nullptr || GRAPHDB_MUTANT("rule-A4.founded-with-users"))
-    return false;
+  if (GRAPHDB_MUTANT("rule-A4.founded-with-users")) return false;
   const absl::StatusOr<FoundingState> state = options.founding_state(engine);
   return state.ok() && !state->users.empty();
 }

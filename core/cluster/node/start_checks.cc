@@ -50,7 +50,6 @@ absl::Status CheckIdentity(const NodeOptions& options, const Identity& identity)
 }
 
 absl::Status CheckRestored(const NodeOptions& options, const env::KvReader& engine) {
-  if (options.founding_state == nullptr) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const FoundingState state, options.founding_state(engine));
   if (!state.restored || options.bootstrap) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -109,15 +109,9 @@ void MetaHost::ProposeVersion(uint32_t version) {
 // The founder is the only voter until others have joined a founded cluster, so
 // no other node can be the first to lead an unfounded meta group.
 void MetaHost::ProposeFounding() {
-  FoundingState founding;
-  if (options_.founding_state != nullptr) {
-    absl::StatusOr<FoundingState> state = options_.founding_state(env_.kv);
-    if (!state.ok()) {
-      env_.process.Halt(state.status());
-      return;
-    }
-    founding = *state;
-  }
+  const absl::StatusOr<FoundingState> state = options_.founding_state(env_.kv);
+  if (!state.ok()) return env_.process.Halt(state.status());
+  const FoundingState& founding = *state;
   v1::MetaCommand command;
   v1::Found* found = command.mutable_found();
   found->set_cluster_id(identity_.cluster_id);

@@ -211,7 +211,7 @@ class CopyingNode final : public RouterHost, private StandingEnv {
 
   Task<absl::Status> ReadSnapshot() {
     control::SnapshotSource source(context(), map_, kCopyAt);
-    const control::SnapshotSource::Visit count = [this](const ElementVersion&) {
+    const control::SnapshotSource::Visit count = [this](const snapshot::SnapshotRecord&) {
       ++copied;
       return absl::OkStatus();
     };

@@ -7,7 +7,7 @@
 #include "core/base/check.h"
 #include "core/env/random.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::migrate {
@@ -104,16 +104,16 @@ std::string SourceHistory::Delta(uint64_t from, uint64_t to) const {
 
 std::string SourceHistory::File(bool delta, uint64_t from, uint64_t to,
                                 const std::vector<const Version*>& versions) const {
-  SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = cluster_;
   header.snapshot_id = IdOf(to, from);
   header.delta = delta;
   header.from_seq = Timestamp(from);
   header.to_seq = Timestamp(to);
-  SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   for (const Version* version : versions) {
-    const absl::Status added = writer.Add(SnapshotRecord{version->key, Timestamp(version->ts),
-                                                         version->record, version->record.empty()});
+    const absl::Status added = writer.Add(snapshot::SnapshotRecord{
+        version->key, Timestamp(version->ts), version->record, version->record.empty()});
     GRAPHDB_CHECK(added.ok()) << added;
   }
   writer.Finish();

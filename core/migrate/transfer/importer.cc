@@ -35,14 +35,14 @@ absl::StatusOr<v1::ImportProgress> Importer::Send(v1::ImportRequest request) {
   return progress;
 }
 
-absl::Status Importer::OnHeader(const SnapshotHeader& header) {
+absl::Status Importer::OnHeader(const snapshot::SnapshotHeader& header) {
   delta_ = header.delta;
   range_begin_ = WholeRange(section_).begin;
   v1::ImportRequest request;
   v1::ImportBegin* const begin =
       header.indexes.empty() ? request.mutable_begin() : request.mutable_begin_with_indexes();
   begin->set_source_cluster(header.cluster);
-  begin->set_source_history(RecoveredHistory(header));
+  begin->set_source_history(snapshot::RecoveredHistory(header));
   begin->set_snapshot_id(header.snapshot_id);
   begin->set_delta(header.delta);
   begin->set_from_timestamp(header.from_seq.value());
@@ -66,7 +66,7 @@ absl::Status Importer::OnHeader(const SnapshotHeader& header) {
 }
 
 // A full batch is sent when the next record arrives, because that record's key ends its range.
-absl::Status Importer::OnRecord(const SnapshotRecord& record) {
+absl::Status Importer::OnRecord(const snapshot::SnapshotRecord& record) {
   if (report_.unneeded) {
     ++report_.records;
     return absl::OkStatus();
@@ -87,7 +87,7 @@ absl::Status Importer::OnRecord(const SnapshotRecord& record) {
 }
 
 // The nodes of a file are in the order of their keys already.
-absl::Status Importer::AddSorted(const SnapshotRecord& record) {
+absl::Status Importer::AddSorted(const snapshot::SnapshotRecord& record) {
   ++report_.records;
   if (storage::TagOfKey(record.key) == storage::Tag::kNode) {
     return sorted_->upload.Add({.key = record.key, .ts = record.timestamp, .value = record.record});
@@ -96,7 +96,7 @@ absl::Status Importer::AddSorted(const SnapshotRecord& record) {
     GRAPHDB_RETURN_IF_ERROR(sorted_->upload.Flush());
   }
   sorted_->entries.Clear();
-  sorted_->entries.Add(SplitElementKey(record.key), record.timestamp, record.record);
+  sorted_->entries.Add(snapshot::SplitElementKey(record.key), record.timestamp, record.record);
   return sorted_->relationships.Add(sorted_->entries);
 }
 
@@ -147,7 +147,7 @@ absl::Status Importer::EndSection() {
   return absl::OkStatus();
 }
 
-absl::Status Importer::OnEnd(const SnapshotSummary& summary) {
+absl::Status Importer::OnEnd(const snapshot::SnapshotSummary& summary) {
   if (!report_.unneeded) {
     if (sorted_.has_value()) {
       GRAPHDB_RETURN_IF_ERROR(NoteCause(SendSorted()));

@@ -23,10 +23,10 @@
 #include <string>
 #include <utility>
 
-#include "core/migrate/snapshot_reader.h"
 #include "core/migrate/transfer/admin_call.h"
 #include "core/migrate/transfer/version_sorter.h"
 #include "core/migrate/transfer/version_upload.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::migrate {
@@ -55,14 +55,14 @@ struct ImportReport {
   uint64_t through = 0;  // the source's timestamp up to which the copy is complete
 };
 
-class Importer final : public SnapshotSink {
+class Importer final : public snapshot::SnapshotSink {
  public:
   Importer(AdminCall call, ImportOptions options)
       : call_(std::move(call)), options_(std::move(options)) {}
 
-  absl::Status OnHeader(const SnapshotHeader& header) override;
-  absl::Status OnRecord(const SnapshotRecord& record) override;
-  absl::Status OnEnd(const SnapshotSummary& summary) override;
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override;
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override;
+  absl::Status OnEnd(const snapshot::SnapshotSummary& summary) override;
 
   // False once it is certain that the import uses no sorter.
   bool may_sort() const {
@@ -87,7 +87,7 @@ class Importer final : public SnapshotSink {
   // In a full snapshot, the batch covers the keys from the end of the last batch to `range_end`.
   absl::Status SendBatch(std::string range_end);
   absl::Status EndSection();
-  absl::Status AddSorted(const SnapshotRecord& record);
+  absl::Status AddSorted(const snapshot::SnapshotRecord& record);
   absl::Status SendSorted();
   // Records whether an error of the sorted path is the cluster's.
   absl::Status NoteCause(absl::Status status);

@@ -21,7 +21,7 @@ absl::Status SortedKeysDiffer() {
 
 }  // namespace
 
-void SortEntries::Add(const ElementKey& element, Timestamp ts, absl::string_view record) {
+void SortEntries::Add(const snapshot::ElementKey& element, Timestamp ts, absl::string_view record) {
   if (element.is_node) return Put(storage::NodeKey(ElementId(element.id)), ts, record);
   const graph::Relationship ends{RelationshipId(element.id),
                                  std::string(element.type),

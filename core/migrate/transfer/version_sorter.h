@@ -16,7 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "core/env/sorter.h"
-#include "core/migrate/snapshot_record.h"
+#include "core/snapshot/snapshot_record.h"
 #include "core/storage/packed_versions.h"
 
 namespace graphdb::migrate {
@@ -27,7 +27,7 @@ using SorterFactory = std::function<std::unique_ptr<env::Sorter>()>;
 class SortEntries {
  public:
   // `record` is the stored form of the element (docs/formats/element.md).
-  void Add(const ElementKey& element, Timestamp ts, absl::string_view record);
+  void Add(const snapshot::ElementKey& element, Timestamp ts, absl::string_view record);
   void Clear();
 
  private:

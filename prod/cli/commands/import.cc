@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/transfer/importer.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
 #include "prod/cli/csv_import/csv_import.h"
@@ -49,13 +49,13 @@ class Input {
 
   // Checks the whole input and passes its records to `importer`, which may be null. With `again`,
   // the input can be read once more, unless the importer turns out not to sort.
-  absl::StatusOr<migrate::SnapshotSummary> Read(const char* label, migrate::Importer* importer,
-                                                bool again) {
+  absl::StatusOr<snapshot::SnapshotSummary> Read(const char* label, migrate::Importer* importer,
+                                                 bool again) {
     GRAPHDB_RETURN_IF_ERROR(bytes_.Start(again));
     prod::TempScratchFile ids;
-    migrate::ReferenceCheck check(&ids, importer);
-    migrate::SnapshotReader reader(checked_ ? static_cast<migrate::SnapshotSink*>(importer)
-                                            : &check);
+    snapshot::ReferenceCheck check(&ids, importer);
+    snapshot::SnapshotReader reader(checked_ ? static_cast<snapshot::SnapshotSink*>(importer)
+                                             : &check);
     terminal::Progress progress(label, "bytes");
     for (;;) {  // ends with the input
       GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, bytes_.Next());
@@ -64,7 +64,7 @@ class Input {
       progress.Update(bytes_.position(), bytes_.fraction());
       if (importer != nullptr && !importer->may_sort()) bytes_.KeepNothing();
     }
-    absl::StatusOr<migrate::SnapshotSummary> summary = reader.Finish();
+    absl::StatusOr<snapshot::SnapshotSummary> summary = reader.Finish();
     checked_ = checked_ || summary.ok();
     return summary;
   }
@@ -79,7 +79,7 @@ ExitCode FailInFile(const Input& input, const absl::Status& status, const Consol
               console);
 }
 
-void PrintReport(const migrate::ImportReport& report, const migrate::SnapshotHeader& header,
+void PrintReport(const migrate::ImportReport& report, const snapshot::SnapshotHeader& header,
                  Invocation& call) {
   if (call.flags().format == "json") {
     PrintJson({{"source_cluster", header.cluster},
@@ -193,7 +193,7 @@ ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method)
   migrate::ImportOptions options{.run = prod::Entropy64() | 1};
   // A repair removes the graph, so it must know beforehand that the file is complete.
   if (flags.force || !input.bytes().is_pipe()) {
-    const absl::StatusOr<migrate::SnapshotSummary> verified =
+    const absl::StatusOr<snapshot::SnapshotSummary> verified =
         input.Read("Verifying", nullptr, /*again=*/true);
     if (!verified.ok()) return FailInFile(input, verified.status(), console);
     if (flags.force && !verified->header.delta) {
@@ -205,7 +205,7 @@ ExitCode Import(Invocation& call, const ImportFlags& flags, ImportMethod method)
   }
   std::optional<migrate::Importer> importer(std::in_place, admin, options);
   const bool sorts = importer->may_sort();
-  absl::StatusOr<migrate::SnapshotSummary> summary = input.Read("Importing", &*importer, sorts);
+  absl::StatusOr<snapshot::SnapshotSummary> summary = input.Read("Importing", &*importer, sorts);
   // The sorter, the copy of a pipe and the check of the references share the temporary space.
   const bool lacks_space =
       importer->report().sort_failed ||

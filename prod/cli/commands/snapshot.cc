@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
-#include "core/migrate/snapshot_chain.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/snapshot_chain.h"
+#include "core/snapshot/verify.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
 #include "prod/cli/commands/snapshot_download.h"
@@ -52,10 +52,10 @@ auto WithFile(const std::string& path, const Read& read) -> decltype(read(nullpt
                       absl::StrCat(file->name(), ": ", result.status().message()));
 }
 
-absl::StatusOr<migrate::SnapshotSummary> Verify(prod::InputFile* file) {
+absl::StatusOr<snapshot::SnapshotSummary> Verify(prod::InputFile* file) {
   prod::TempScratchFile scratch;
-  migrate::ReferenceCheck check(&scratch);
-  migrate::SnapshotReader reader(&check);
+  snapshot::ReferenceCheck check(&scratch);
+  snapshot::SnapshotReader reader(&check);
   terminal::Progress progress("Verifying", "bytes");
   for (;;) {
     GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file->Next());
@@ -70,15 +70,15 @@ absl::StatusOr<migrate::SnapshotSummary> Verify(prod::InputFile* file) {
 }
 
 // Reads no further than the header, so that a delta costs the same for any size of its base.
-absl::StatusOr<migrate::SnapshotHeader> ReadHeader(prod::InputFile* file) {
-  struct Sink : migrate::SnapshotSink {
-    absl::Status OnHeader(const migrate::SnapshotHeader& found) override {
+absl::StatusOr<snapshot::SnapshotHeader> ReadHeader(prod::InputFile* file) {
+  struct Sink : snapshot::SnapshotSink {
+    absl::Status OnHeader(const snapshot::SnapshotHeader& found) override {
       header = found;
       return absl::CancelledError("the rest is not needed");
     }
-    std::optional<migrate::SnapshotHeader> header;
+    std::optional<snapshot::SnapshotHeader> header;
   } sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   for (;;) {
     GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, file->Next());
     const absl::Status status = bytes.empty() ? reader.Finish().status() : reader.Feed(bytes);
@@ -103,21 +103,21 @@ absl::Status SetBase(const std::string& base, v1::SnapshotRequest* request) {
     request->set_base_id(base);
     return absl::OkStatus();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const migrate::SnapshotHeader header, WithFile(base, ReadHeader));
+  GRAPHDB_ASSIGN_OR_RETURN(const snapshot::SnapshotHeader header, WithFile(base, ReadHeader));
   request->set_base_id(header.snapshot_id);
   request->set_base_timestamp(header.to_seq.value());
   request->set_base_cluster(header.cluster);
-  request->set_base_history(migrate::HistoryId(header));
+  request->set_base_history(snapshot::HistoryId(header));
   return absl::OkStatus();
 }
 
 // What the file holds besides the graph.
-std::string DetailLines(const migrate::SnapshotHeader& header) {
+std::string DetailLines(const snapshot::SnapshotHeader& header) {
   std::string lines = IndexLines(header.indexes, "  ");
   if (header.users.has_value() && !header.users->empty()) {
     absl::StrAppend(&lines, "  ", terminal::Counted(header.users->size(), "user"), "\n");
   }
-  if (!migrate::RecoveredHistory(header).empty()) {
+  if (!snapshot::RecoveredHistory(header).empty()) {
     absl::StrAppend(&lines, "  history ", header.history.id, ", begun by a recovery at timestamp ",
                     header.history.forked_at.value(), "\n");
   }
@@ -153,10 +153,10 @@ ExitCode SnapshotCreate(Invocation& call, const CreateFlags& flags) {
 ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& files) {
   ExitCode code = kOk;
   Json lines = Json::array();
-  std::vector<migrate::SnapshotHeader> headers;  // of the intact files
-  std::vector<size_t> positions;                 // of those files in `files` and `lines`
+  std::vector<snapshot::SnapshotHeader> headers;  // of the intact files
+  std::vector<size_t> positions;                  // of those files in `files` and `lines`
   for (const std::string& file : files) {
-    const absl::StatusOr<migrate::SnapshotSummary> summary = VerifySnapshotFile(file);
+    const absl::StatusOr<snapshot::SnapshotSummary> summary = VerifySnapshotFile(file);
     if (!summary.ok()) {
       const std::string message(summary.status().message());
       lines.push_back({{"file", file}, {"error", message}});
@@ -172,7 +172,7 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
     }
   }
   for (size_t i = 0; i < headers.size(); ++i) {
-    const absl::Status fits = migrate::CheckSameHistory(headers[i], headers);
+    const absl::Status fits = snapshot::CheckSameHistory(headers[i], headers);
     if (fits.ok()) continue;
     const std::string message = absl::StrCat(files[positions[i]], ": ", fits.message());
     lines[positions[i]]["error"] = message;
@@ -188,7 +188,7 @@ ExitCode SnapshotVerify(const Console& console, const std::vector<std::string>& 
 
 }  // namespace
 
-absl::StatusOr<migrate::SnapshotSummary> VerifySnapshotFile(const std::string& path) {
+absl::StatusOr<snapshot::SnapshotSummary> VerifySnapshotFile(const std::string& path) {
   return WithFile(path, Verify);
 }
 

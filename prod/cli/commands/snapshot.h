@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "prod/cli/command.h"
 
 namespace graphdb::cli {
@@ -11,6 +11,6 @@ namespace graphdb::cli {
 void AddSnapshotCommands(CommandSet* set);
 
 // The checks of `snapshot verify`. An error names the file.
-absl::StatusOr<migrate::SnapshotSummary> VerifySnapshotFile(const std::string& path);
+absl::StatusOr<snapshot::SnapshotSummary> VerifySnapshotFile(const std::string& path);
 
 }  // namespace graphdb::cli

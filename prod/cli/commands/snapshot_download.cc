@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/graph/user_rules.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/index_report.h"
 #include "prod/cli/partial_file.h"
@@ -75,11 +75,11 @@ class Output {
 };
 
 // A node of an earlier release ignores the fields of a request and sends a new full snapshot.
-class RequestCheck final : public migrate::SnapshotSink {
+class RequestCheck final : public snapshot::SnapshotSink {
  public:
   explicit RequestCheck(const v1::SnapshotRequest& request) : request_(request) {}
 
-  absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override {
     if (request_.incremental() && !header.delta) {
       refusal_ = absl::FailedPreconditionError(
           "the node sent a full snapshot because its release cannot create deltas; upgrade the "
@@ -91,7 +91,7 @@ class RequestCheck final : public migrate::SnapshotSink {
     }
     return refusal_;
   }
-  absl::Status OnRecord(const migrate::SnapshotRecord&) override { return absl::OkStatus(); }
+  absl::Status OnRecord(const snapshot::SnapshotRecord&) override { return absl::OkStatus(); }
 
   const absl::Status& refusal() const { return refusal_; }
 
@@ -130,7 +130,7 @@ class Receiver {
       : output_(output),
         request_check_(options.request),
         references_(&scratch_, &request_check_),
-        reader_(options.file.has_value() ? static_cast<migrate::SnapshotSink*>(&references_)
+        reader_(options.file.has_value() ? static_cast<snapshot::SnapshotSink*>(&references_)
                                          : &request_check_) {}
 
   absl::Status Take(absl::string_view bytes) {
@@ -138,8 +138,8 @@ class Receiver {
     return output_->Append(bytes);
   }
 
-  absl::Status Finish(migrate::SnapshotSummary* out) {
-    absl::StatusOr<migrate::SnapshotSummary> summary = reader_.Finish();
+  absl::Status Finish(snapshot::SnapshotSummary* out) {
+    absl::StatusOr<snapshot::SnapshotSummary> summary = reader_.Finish();
     if (!summary.ok()) return Explained(summary.status());
     *out = *std::move(summary);
     return output_->Commit();
@@ -156,12 +156,12 @@ class Receiver {
   Output* const output_;
   prod::TempScratchFile scratch_;
   RequestCheck request_check_;
-  migrate::ReferenceCheck references_;
-  migrate::SnapshotReader reader_;
+  snapshot::ReferenceCheck references_;
+  snapshot::SnapshotReader reader_;
 };
 
 // Without password hashes. Null if the file does not state the users.
-nlohmann::ordered_json UsersJson(const migrate::SnapshotHeader& header) {
+nlohmann::ordered_json UsersJson(const snapshot::SnapshotHeader& header) {
   if (!header.users.has_value()) return nullptr;
   nlohmann::ordered_json users = nlohmann::ordered_json::array();
   for (const graph::UserRecord& user : *header.users) {
@@ -226,8 +226,8 @@ bool IsSnapshotId(absl::string_view text) {
          text.find_first_not_of("0123456789abcdef") == absl::string_view::npos;
 }
 
-std::string SummaryText(const migrate::SnapshotSummary& summary) {
-  const migrate::SnapshotHeader& header = summary.header;
+std::string SummaryText(const snapshot::SnapshotSummary& summary) {
+  const snapshot::SnapshotHeader& header = summary.header;
   const storage::GraphDigest& digest = summary.digest;
   if (!header.delta) {
     return absl::StrCat("snapshot ", header.snapshot_id, ", ",
@@ -244,8 +244,8 @@ std::string SummaryText(const migrate::SnapshotSummary& summary) {
 }
 
 nlohmann::ordered_json SummaryJson(const std::string& file,
-                                   const migrate::SnapshotSummary& summary) {
-  const migrate::SnapshotHeader& header = summary.header;
+                                   const snapshot::SnapshotSummary& summary) {
+  const snapshot::SnapshotHeader& header = summary.header;
   nlohmann::ordered_json json = {{"file", file},
                                  {"snapshot_id", header.snapshot_id},
                                  {"nodes", summary.digest.nodes},

@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "nlohmann/json_fwd.hpp"
 #include "prod/cli/invocation.h"
 #include "proto/client.pb.h"
@@ -26,7 +26,7 @@ struct DownloadOptions {
 
 struct Download {
   ExitCode code = kOk;  // unless it is kOk, the error has been printed
-  migrate::SnapshotSummary summary;
+  snapshot::SnapshotSummary summary;
   std::string warning;    // of the node; it has been printed
   std::string resume_id;  // of a resumable request, once the node has named it
 };
@@ -37,8 +37,8 @@ Download DownloadSnapshot(Invocation& call, const DownloadOptions& options);
 bool IsSnapshotId(absl::string_view text);
 
 // How the commands describe a file.
-std::string SummaryText(const migrate::SnapshotSummary& summary);
+std::string SummaryText(const snapshot::SnapshotSummary& summary);
 nlohmann::ordered_json SummaryJson(const std::string& file,
-                                   const migrate::SnapshotSummary& summary);
+                                   const snapshot::SnapshotSummary& summary);
 
 }  // namespace graphdb::cli

@@ -16,8 +16,8 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr char kFull[] = "core/migrate/testdata/golden.gsnap.jsonl";
-constexpr char kDelta[] = "core/migrate/testdata/golden.delta.jsonl";
+constexpr char kFull[] = "core/snapshot/testdata/golden.gsnap.jsonl";
+constexpr char kDelta[] = "core/snapshot/testdata/golden.delta.jsonl";
 constexpr char kFullId[] = "0123456789abcdef0123456789abcdef";
 
 void WriteTo(const std::string& file, const std::string& text) { std::ofstream(file) << text; }

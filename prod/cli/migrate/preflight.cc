@@ -52,9 +52,9 @@ class Preflight {
 
   Finding Backup(const std::string& file) {
     if (file.empty()) return NotMeasured("no --backup file was given" + NewestSnapshot());
-    const absl::StatusOr<migrate::SnapshotSummary> summary = VerifySnapshotFile(file);
+    const absl::StatusOr<snapshot::SnapshotSummary> summary = VerifySnapshotFile(file);
     if (!summary.ok()) return Judge(false, std::string(summary.status().message()));
-    const migrate::SnapshotHeader& header = summary->header;
+    const snapshot::SnapshotHeader& header = summary->header;
     if (header.delta) return Judge(false, file + " is a delta");
     if (source_ == nullptr) return NotMeasured(file + " is valid, but no --source was given");
     const absl::StatusOr<v1::ClusterStatus> source = ClusterStatusOf(source_);

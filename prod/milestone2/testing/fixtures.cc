@@ -16,7 +16,7 @@
 #include "core/base/coding.h"
 #include "core/base/sha256.h"
 #include "core/base/status_macros.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "prod/milestone2/convert.h"
 
 namespace graphdb::milestone2::fixtures {
@@ -34,7 +34,7 @@ std::string MapById(const std::vector<std::string>& elements) {
   return "{" + members + "}";
 }
 
-class Collector : public migrate::SnapshotSink {
+class Collector : public snapshot::SnapshotSink {
  public:
   explicit Collector(Result* result) : result_(*result) {}
   absl::Status OnNode(const graph::Node& node, Timestamp) override {
@@ -170,9 +170,9 @@ absl::StatusOr<Result> ConvertAndRead(const std::string& path, const Options& op
   result.report = converted.report;
   result.file = Read(converted.snapshot_file);
   Collector collector(&result);
-  migrate::SnapshotReader reader(&collector);
+  snapshot::SnapshotReader reader(&collector);
   GRAPHDB_RETURN_IF_ERROR(reader.Feed(result.file));
-  GRAPHDB_ASSIGN_OR_RETURN(const migrate::SnapshotSummary summary, reader.Finish());
+  GRAPHDB_ASSIGN_OR_RETURN(const snapshot::SnapshotSummary summary, reader.Finish());
   result.header = summary.header;
   return result;
 }

@@ -12,7 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/graph/element.h"
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 #include "prod/milestone2/options.h"
 #include "prod/milestone2/report.h"
 
@@ -47,7 +47,7 @@ std::string Read(const std::string& path);
 struct Result {
   std::map<uint64_t, graph::Node> nodes;
   std::map<uint64_t, graph::Relationship> edges;
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   std::string file;
   Report report;
 };

@@ -40,7 +40,7 @@ def header(file):
 
 class IdsTest(ClusterTest):
     def test_a_copy_with_a_very_large_id_can_create_elements(self):
-        file = Path("core/migrate/testdata/golden.gsnap.jsonl").resolve()
+        file = Path("core/snapshot/testdata/golden.gsnap.jsonl").resolve()
         restored, imported = self.cluster(size=1), self.cluster(size=1)
         restored.nodes[0].restore(file)
         restored.start()

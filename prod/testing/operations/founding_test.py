@@ -10,7 +10,7 @@ from pathlib import Path
 from cluster import ClusterTest, eventually, main
 from prod.testing.launcher.nodes import free_address
 
-SNAPSHOT = Path("core/migrate/testdata/golden.gsnap.jsonl").resolve()
+SNAPSHOT = Path("core/snapshot/testdata/golden.gsnap.jsonl").resolve()
 EMPTY_BOTH = "delete the contents of raft.data_dir and storage.data_dir on "
 
 

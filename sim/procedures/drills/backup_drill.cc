@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/backup/piece.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 #include "sim/model/restored.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/full_backup_trial.h"
@@ -112,7 +112,7 @@ class BackupDrill {
     const auto read = [&file](uint64_t offset, uint64_t bytes) -> absl::StatusOr<std::string> {
       return offset < file.size() ? file.substr(offset, bytes) : std::string();
     };
-    const auto summary = migrate::VerifySnapshot(read);
+    const auto summary = snapshot::VerifySnapshot(read);
     if (!console_.Expect(summary.ok(), "a snapshot cannot be read")) return;
     now_.at = summary->header.to_seq;
     now_.digest = summary->digest.exact.ToHex();

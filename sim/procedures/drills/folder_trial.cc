@@ -160,7 +160,7 @@ class FolderTrial {
 
   // The marker of a folder that has the graph of the command's file.
   Marker MarkerOf(const RestoreCommand& command) const {
-    const migrate::SnapshotHeader& header = command.file.header;
+    const snapshot::SnapshotHeader& header = command.file.header;
     const auto digest = files_.Write(command.file.source, {}, header.to_seq, false).digest;
     Marker marker{Marker::State::kComplete,
                   header.snapshot_id,
@@ -186,7 +186,7 @@ class FolderTrial {
   }
 
   Effect Expect(const RestoreCommand& command) const {
-    const migrate::SnapshotHeader& header = command.file.header;
+    const snapshot::SnapshotHeader& header = command.file.header;
     const bool force = command.options.force_consistency;
     if (command.damaged || header.delta != command.options.incremental) return {};
     const Marker after = MarkerOf(command);

@@ -133,7 +133,7 @@ class ImportTrial {
     migrate::Importer importer(call_, {.run = run_,
                                        .repair_to_digest = force ? file_->digest.exact.ToHex() : "",
                                        .batch_elements = 2 << rng_.Below(3)});
-    migrate::SnapshotReader reader(&importer);
+    snapshot::SnapshotReader reader(&importer);
     absl::Status status = reader.Feed(file_->bytes);
     if (status.ok()) status = reader.Finish().status();
     const migrate::ImportReport& report = importer.report();

@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
-#include "core/migrate/snapshot_reader.h"
-#include "core/migrate/snapshot_writer.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/snapshot_reader.h"
+#include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/verify.h"
 #include "core/storage/keys.h"
 #include "core/storage/restore_marker.h"
 #include "sim/client/operator.h"
@@ -49,7 +49,7 @@ RunOptions OptionsOf(const RunOptions& run) {
 
 // Of another graph, which `cluster` may have held before: a ring, in the order of its keys.
 std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
-  migrate::SnapshotHeader header;
+  snapshot::SnapshotHeader header;
   header.cluster = cluster;
   header.snapshot_id = std::string(32, 'a');
   header.to_seq = Timestamp(1);
@@ -63,7 +63,7 @@ std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
     sorted_nodes[storage::NodeKey(node.id)] = std::move(node);
     sorted_edges[storage::OutKey(edge)] = edge;
   }
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   for (const auto& [key, node] : sorted_nodes) {
     GRAPHDB_CHECK(writer.Add(node, header.to_seq).ok());
   }
@@ -76,19 +76,19 @@ std::string OtherSnapshot(const std::string& cluster, uint64_t nodes) {
 
 // A file that does not verify is returned as it is.
 std::string WithAdmin(const std::string& file) {
-  struct Sink final : migrate::SnapshotSink {
-    absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
-      migrate::SnapshotHeader changed = header;
+  struct Sink final : snapshot::SnapshotSink {
+    absl::Status OnHeader(const snapshot::SnapshotHeader& header) override {
+      snapshot::SnapshotHeader changed = header;
       changed.users.emplace().push_back({kRestoredAdmin, graph::UserRecord::Role::kAdmin, ""});
       writer.emplace(changed);
       return absl::OkStatus();
     }
-    absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+    absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
       return writer->Add(record);
     }
-    std::optional<migrate::SnapshotWriter> writer;
+    std::optional<snapshot::SnapshotWriter> writer;
   } sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   if (!reader.Feed(file).ok() || !reader.Finish().ok()) return file;
   sink.writer->Finish();
   return sink.writer->TakeOutput();
@@ -244,7 +244,7 @@ MaybeViolation RestoreTrial::JudgeNews(const SnapshotGraph& expected) {
   AddCreateNode(request.mutable_batch(), /*id=*/0, "New");
   const auto answer = Ask(request);
   if (!answer) return Wrong("the restored cluster did not accept a write");
-  const migrate::SnapshotHeader& header = expected.summary.header;
+  const snapshot::SnapshotHeader& header = expected.summary.header;
   if (answer->commit_timestamp() <= header.to_seq.value()) {
     return Mismatch("restore", "the first commit of the restored cluster",
                     "one after " + TimestampText(header.to_seq),
@@ -272,7 +272,7 @@ MaybeViolation RestoreTrial::Judge() {
   const std::string difference = Difference(found->graph, expected->graph, &clue);
   if (!difference.empty()) return Wrong(difference, clue);
   const graph::History& history = found->summary.header.history;
-  const std::string& source = migrate::HistoryId(expected->summary.header);
+  const std::string& source = snapshot::HistoryId(expected->summary.header);
   if (history.id == source || history.parent != source) {
     return Wrong(
         "the restored cluster did not begin a history that names the file's as its parent");
@@ -312,7 +312,7 @@ MaybeViolation RestoreTrial::Run() {
   const auto read = [this](uint64_t offset, uint64_t bytes) -> absl::StatusOr<std::string> {
     return offset < file_.size() ? file_.substr(offset, bytes) : std::string();
   };
-  const auto verified = migrate::VerifySnapshot(read);
+  const auto verified = snapshot::VerifySnapshot(read);
   if (!verified.ok()) return Wrong(absl::StrCat("verify: ", verified.status().ToString()));
   const bool own = rng_.Chance(3, 4);
   const std::string cluster = own ? verified->header.cluster : std::string(32, 'c');

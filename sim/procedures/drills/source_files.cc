@@ -6,8 +6,8 @@
 #include "absl/strings/str_format.h"
 #include "core/base/check.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_writer.h"
 #include "core/shard/import_target.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/element_keys.h"
 #include "sim/oracles/stored_versions.h"
 
@@ -54,8 +54,8 @@ void Change(Timestamp at, const State& before, Random& rng,
   }
 }
 
-migrate::SnapshotHeader HeaderOf(uint32_t source, Timestamp from, Timestamp to) {
-  migrate::SnapshotHeader header;
+snapshot::SnapshotHeader HeaderOf(uint32_t source, Timestamp from, Timestamp to) {
+  snapshot::SnapshotHeader header;
   header.cluster = std::string(32, source == 2 ? 'c' : 'a');
   if (source == 1) header.history = {std::string(32, 'b'), header.cluster, Timestamp(1)};
   header.snapshot_id = absl::StrFormat("%08x%012x%012x", source, from.value(), to.value());
@@ -95,11 +95,11 @@ SourceFiles::File SourceFiles::Draw(uint32_t source, Timestamp through, bool ful
 
 SourceFiles::File SourceFiles::Write(uint32_t source, Timestamp from, Timestamp to,
                                      bool with_users) const {
-  migrate::SnapshotHeader header = HeaderOf(source, from, to);
+  snapshot::SnapshotHeader header = HeaderOf(source, from, to);
   if (with_users) {
     header.users = {{absl::StrCat("u", to.value()), graph::UserRecord::Role::kAdmin, ""}};
   }
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   for (const storage::Tag tag : {storage::Tag::kNode, storage::Tag::kEdge}) {
     const auto add = [&](const std::string& key, const VersionHistory::Version& version) {
       if (storage::TagOfKey(key) != tag || !storage::IsElementKey(key)) return;

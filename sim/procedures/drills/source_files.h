@@ -12,7 +12,7 @@
 
 #include "core/env/kv_engine.h"
 #include "core/env/random.h"
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 #include "core/storage/digest.h"
 #include "sim/model/version_history.h"
 
@@ -22,7 +22,7 @@ class SourceFiles {
  public:
   struct File {
     uint32_t source = 0;
-    migrate::SnapshotHeader header;
+    snapshot::SnapshotHeader header;
     std::string bytes;
     storage::GraphDigest digest;
   };

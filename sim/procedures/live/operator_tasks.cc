@@ -115,7 +115,7 @@ void ImportSnapshot(LiveParts& parts) {
   if (parts.first_snapshot.empty()) parts.first_snapshot = file->admin().snapshot().data();
   const auto run = static_cast<uint64_t>(parts.deployment.now().nanoseconds());
   migrate::Importer importer(parts.terminals.CallTo(Side::kCluster), {.run = run});
-  migrate::SnapshotReader reader(&importer);
+  snapshot::SnapshotReader reader(&importer);
   absl::Status status = reader.Feed(file->admin().snapshot().data());
   if (status.ok()) status = reader.Finish().status();
   parts.deployment.SayStep("the import ends: " + status.ToString());

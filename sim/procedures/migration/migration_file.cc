@@ -8,8 +8,8 @@
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/migrate/snapshot_reader.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_reader.h"
+#include "core/snapshot/snapshot_writer.h"
 
 namespace graphdb::sim {
 namespace {
@@ -17,7 +17,7 @@ namespace {
 using Damage = MigrationPlan::Damage;
 using Version = MigrationFile::Version;
 
-class CollectingSink final : public migrate::SnapshotSink {
+class CollectingSink final : public snapshot::SnapshotSink {
  public:
   absl::Status OnNode(const graph::Node& node, Timestamp ts) override {
     versions.push_back({node, ts});
@@ -27,7 +27,7 @@ class CollectingSink final : public migrate::SnapshotSink {
     versions.push_back({relationship, ts});
     return absl::OkStatus();
   }
-  absl::Status OnDeleted(const migrate::ElementKey& key, Timestamp ts) override {
+  absl::Status OnDeleted(const snapshot::ElementKey& key, Timestamp ts) override {
     graph::Node node;
     node.id = ElementId(key.id);
     graph::Relationship relationship;
@@ -40,21 +40,21 @@ class CollectingSink final : public migrate::SnapshotSink {
 };
 
 // Writes the file again under another cluster id.
-class RenamingSink final : public migrate::SnapshotSink {
+class RenamingSink final : public snapshot::SnapshotSink {
  public:
-  absl::Status OnHeader(const migrate::SnapshotHeader& header) override {
-    migrate::SnapshotHeader renamed = header;
+  absl::Status OnHeader(const snapshot::SnapshotHeader& header) override {
+    snapshot::SnapshotHeader renamed = header;
     renamed.cluster = std::string(header.cluster.size(), 'f');
     if (!header.history.id.empty()) renamed.history.id = renamed.cluster;
     renamed.snapshot_id = std::string(header.snapshot_id.size(), 'e');
     writer.emplace(renamed);
     return absl::OkStatus();
   }
-  absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
     return writer->Add(record);
   }
 
-  std::optional<migrate::SnapshotWriter> writer;
+  std::optional<snapshot::SnapshotWriter> writer;
 };
 
 template <typename Element>
@@ -71,9 +71,9 @@ void Apply(const Element& element, const Version& version,
 
 absl::StatusOr<MigrationFile> ReadMigrationFile(std::string bytes) {
   CollectingSink sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   GRAPHDB_RETURN_IF_ERROR(reader.Feed(bytes));
-  GRAPHDB_ASSIGN_OR_RETURN(const migrate::SnapshotSummary summary, reader.Finish());
+  GRAPHDB_ASSIGN_OR_RETURN(const snapshot::SnapshotSummary summary, reader.Finish());
   MigrationFile file;
   file.bytes = std::move(bytes);
   file.id = summary.header.snapshot_id;
@@ -137,7 +137,7 @@ std::string Damaged(const MigrationPlan& plan, const std::string& bytes) {
 
 std::string FromAnotherSource(const MigrationFile& file) {
   RenamingSink sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   GRAPHDB_CHECK(reader.Feed(file.bytes).ok() && reader.Finish().ok());
   sink.writer->Finish();
   return sink.writer->TakeOutput();

@@ -38,7 +38,7 @@ struct MigrationFile {
   LedgerGraph graph;  // the ledger's graph at `to`, once the file has been checked
 };
 
-// Verifies and decodes a file. The errors are those of migrate::SnapshotReader.
+// Verifies and decodes a file. The errors are those of snapshot::SnapshotReader.
 absl::StatusOr<MigrationFile> ReadMigrationFile(std::string bytes);
 
 // `graph` with the file's versions through the timestamp `through` applied to it.

@@ -15,16 +15,16 @@
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "core/env/random.h"
-#include "core/migrate/snapshot_chain.h"
-#include "core/migrate/snapshot_writer.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/snapshot_chain.h"
+#include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/verify.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::sim {
 namespace {
 
-using migrate::SnapshotHeader;
-using migrate::SnapshotSummary;
+using snapshot::SnapshotHeader;
+using snapshot::SnapshotSummary;
 using Lines = std::vector<std::string>;
 
 constexpr size_t kIdDigits = 32;
@@ -38,7 +38,7 @@ absl::Status Wrong(absl::string_view what, const absl::Status& status = {}) {
 
 absl::StatusOr<SnapshotSummary> Verify(const std::string& bytes, size_t id_words_max = 64,
                                        uint64_t piece_bytes = ~uint64_t{0}) {
-  return migrate::VerifySnapshot(
+  return snapshot::VerifySnapshot(
       [&](uint64_t offset, uint64_t bytes_max) -> absl::StatusOr<std::string> {
         return bytes.substr(offset, std::min(bytes_max, piece_bytes));
       },
@@ -52,13 +52,13 @@ absl::Status ExpectRefusal(absl::string_view what, const absl::Status& status,
 }
 
 // Writes decoded elements, whereas a node writes stored records.
-class CopyingSink final : public migrate::SnapshotSink {
+class CopyingSink final : public snapshot::SnapshotSink {
  public:
   absl::Status OnHeader(const SnapshotHeader& header) override {
     writer.emplace(header);
     return absl::OkStatus();
   }
-  absl::Status OnRecord(const migrate::SnapshotRecord& record) override {
+  absl::Status OnRecord(const snapshot::SnapshotRecord& record) override {
     return record.deleted ? writer->Add(record) : SnapshotSink::OnRecord(record);
   }
   absl::Status OnNode(const graph::Node& node, Timestamp ts) override {
@@ -68,17 +68,17 @@ class CopyingSink final : public migrate::SnapshotSink {
     return writer->Add(relationship, ts);
   }
 
-  std::optional<migrate::SnapshotWriter> writer;
+  std::optional<snapshot::SnapshotWriter> writer;
 };
 
 // The general parser of lines, which the reader uses only if its fast one declines.
 absl::Status TryLines(const MigrationFile& file) {
   MigrationFile parsed;
   for (const absl::string_view text : absl::StrSplit(file.bytes, '\n', absl::SkipEmpty())) {
-    GRAPHDB_ASSIGN_OR_RETURN(const migrate::SnapshotLine line, migrate::ParseLine(text));
-    if (const auto* const node = std::get_if<migrate::NodeLine>(&line)) {
+    GRAPHDB_ASSIGN_OR_RETURN(const snapshot::SnapshotLine line, snapshot::ParseLine(text));
+    if (const auto* const node = std::get_if<snapshot::NodeLine>(&line)) {
       parsed.versions.push_back({node->node, node->ts, node->deleted});
-    } else if (const auto* const edge = std::get_if<migrate::EdgeLine>(&line)) {
+    } else if (const auto* const edge = std::get_if<snapshot::EdgeLine>(&line)) {
       parsed.versions.push_back({edge->relationship, edge->ts, edge->deleted});
     }
   }
@@ -91,7 +91,7 @@ absl::Status TryLines(const MigrationFile& file) {
 
 absl::StatusOr<SnapshotHeader> TryRoundTrip(const MigrationFile& file, Random& random) {
   CopyingSink sink;
-  migrate::SnapshotReader reader(&sink);
+  snapshot::SnapshotReader reader(&sink);
   GRAPHDB_RETURN_IF_ERROR(reader.Feed(file.bytes));
   GRAPHDB_ASSIGN_OR_RETURN(const SnapshotSummary summary, reader.Finish());
   sink.writer->Finish();
@@ -128,7 +128,7 @@ absl::StatusOr<std::string> Write(const SnapshotHeader& header, const Excerpt& e
   for (const graph::Relationship& one : excerpt.relationships) {
     relationships[storage::OutKey(one)] = one;
   }
-  migrate::SnapshotWriter writer(header);
+  snapshot::SnapshotWriter writer(header);
   for (const auto& [key, node] : nodes) GRAPHDB_RETURN_IF_ERROR(writer.Add(node, header.to_seq));
   for (const auto& [key, one] : relationships) {
     GRAPHDB_RETURN_IF_ERROR(writer.Add(one, header.to_seq));
@@ -226,12 +226,12 @@ absl::Status TryForeignFiles(const std::string& bytes) {
 absl::Status TryHistoryAndUsers(const SnapshotHeader& header) {
   using Role = graph::UserRecord::Role;
   SnapshotHeader forked = header;
-  forked.history = {std::string(kIdDigits, 'b'), migrate::HistoryId(header), Timestamp(1)};
+  forked.history = {std::string(kIdDigits, 'b'), snapshot::HistoryId(header), Timestamp(1)};
   forked.users = {
       {"ada", Role::kAdmin, ""}, {"bob", Role::kReader, ""}, {"eve", Role::kWriter, ""}};
   GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, Write(forked, {}));
   GRAPHDB_ASSIGN_OR_RETURN(const SnapshotSummary summary, Verify(bytes));
-  if (summary.header != forked || migrate::RecoveredHistory(forked) != forked.history.id) {
+  if (summary.header != forked || snapshot::RecoveredHistory(forked) != forked.history.id) {
     return Wrong("a header loses its history or its users");
   }
   SnapshotHeader base = header;
@@ -240,9 +240,9 @@ absl::Status TryHistoryAndUsers(const SnapshotHeader& header) {
   forked_base.delta = false;
   SnapshotHeader unrelated = base;
   unrelated.cluster = std::string(kIdDigits, 'c');
-  GRAPHDB_RETURN_IF_ERROR(migrate::CheckSameHistory(forked, {base, forked_base}));
-  GRAPHDB_RETURN_IF_ERROR(migrate::CheckSameHistory(forked, {unrelated, forked}));
-  const absl::Status mixed = migrate::CheckSameHistory(forked, {base, forked});
+  GRAPHDB_RETURN_IF_ERROR(snapshot::CheckSameHistory(forked, {base, forked_base}));
+  GRAPHDB_RETURN_IF_ERROR(snapshot::CheckSameHistory(forked, {unrelated, forked}));
+  const absl::Status mixed = snapshot::CheckSameHistory(forked, {base, forked});
   return header.delta ? ExpectRefusal("a delta of another history", mixed, "cannot continue")
                       : mixed;
 }

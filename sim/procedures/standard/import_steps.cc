@@ -6,8 +6,8 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/env/memory_sorter.h"
-#include "core/migrate/snapshot_reader.h"
 #include "core/migrate/transfer/importer.h"
+#include "core/snapshot/snapshot_reader.h"
 
 namespace graphdb::sim {
 namespace {
@@ -188,7 +188,7 @@ std::optional<absl::Status> ImportSteps::Run(const Command& command) {
                                     .repair_to_digest = command.repair_to_digest,
                                     .batch_elements = static_cast<int>(plan_.batch),
                                     .sort = TinySortedBatches(plan_.batch)});
-  migrate::SnapshotReader reader(&importer);
+  snapshot::SnapshotReader reader(&importer);
   absl::Status status = reader.Feed(command.bytes);
   if (status.ok()) status = reader.Finish().status();
   report_ = importer.report();

@@ -18,12 +18,13 @@ _CORE = {
     "core/client": {"core/base", "core/env", "proto"},
     "core/bolt": _BELOW_STORAGE | {"core/client"},
     "core/storage": _BELOW_STORAGE,
+    "core/snapshot": _BELOW_STORAGE | {"core/storage"},
     "core/shard": _BELOW_SHARD,
     "core/txn": _BELOW_SHARD | {"core/shard"},
     "core/cypher": _BELOW_SHARD | {"core/shard", "core/txn"},
-    "core/cluster": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher"},
+    "core/cluster": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher", "core/snapshot"},
     "core/migrate": _BELOW_SHARD | {"core/shard", "core/txn", "core/cypher", "core/cluster",
-                                    "core/client"},
+                                    "core/snapshot", "core/client"},
 }
 _TOP = {
     "proto": set(),
@@ -59,7 +60,7 @@ _ROOT_FILES = re.compile(r"core/cypher/(BUILD\.bazel|query\.cc|fragment\.cc|\w+_
 # of migrate is run by the simulator.
 _EXCEPTIONS = [
     (re.compile(r"sim/rocks_lane"), re.compile(r"prod/rocks"), False),
-    (re.compile(r"core/migrate"), re.compile(r"sim(/.*)?"), True),
+    (re.compile(r"core/(migrate|snapshot)"), re.compile(r"sim(/.*)?"), True),
 ]
 # The simulator reads a user's files with these headers and targets of prod (ADR 0081). Only the
 # tool may use the package that does so, which keeps them out of every simulated run.

@@ -4,10 +4,10 @@
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_lines.h"
-#include "core/migrate/snapshot_record_text.h"
+#include "core/snapshot/snapshot_lines.h"
+#include "core/snapshot/snapshot_record_text.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using Kind = graph::Value::Kind;
@@ -201,4 +201,4 @@ absl::Status AppendRecordLine(std::string* out, const SnapshotRecord& record, Ep
   return absl::OkStatus();
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

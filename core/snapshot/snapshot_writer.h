@@ -28,11 +28,11 @@
 #include "absl/status/status.h"
 #include "core/base/coding.h"
 #include "core/base/sha256.h"
-#include "core/migrate/snapshot_lines.h"
-#include "core/migrate/snapshot_record.h"
+#include "core/snapshot/snapshot_lines.h"
+#include "core/snapshot/snapshot_record.h"
 #include "core/storage/digest.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 inline constexpr uint64_t kBlockRecordsMax = 4096;
 inline constexpr uint64_t kBlockBytesMax = 512 << 10;
@@ -81,4 +81,4 @@ class SnapshotWriter {
   bool finished_ = false;
 };
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -1,8 +1,8 @@
-#include "core/migrate/snapshot_chain.h"
+#include "core/snapshot/snapshot_chain.h"
 
 #include "absl/strings/str_cat.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 absl::Status CheckSameHistory(const SnapshotHeader& file,
                               const std::vector<SnapshotHeader>& files) {
@@ -22,4 +22,4 @@ absl::Status CheckSameHistory(const SnapshotHeader& file,
       "a full snapshot of its own history"));
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

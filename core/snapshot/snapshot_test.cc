@@ -9,14 +9,14 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "core/graph/random_element.h"
-#include "core/migrate/snapshot_lines.h"
-#include "core/migrate/snapshot_reader.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_lines.h"
+#include "core/snapshot/snapshot_reader.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 #include "gtest/gtest.h"
 #include "rapidcheck/gtest.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using graph::Value;
@@ -84,7 +84,7 @@ std::string With(const std::string& file, absl::string_view from, absl::string_v
 
 // The golden file is the format: a change of it is a new version.
 TEST(SnapshotFormatTest, GoldenFile) {
-  std::ifstream in("core/migrate/testdata/golden.gsnap.jsonl", std::ios::binary);
+  std::ifstream in("core/snapshot/testdata/golden.gsnap.jsonl", std::ios::binary);
   ASSERT_TRUE(in.good());
   const std::string golden{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   EXPECT_EQ(SmallFile(), golden);
@@ -273,4 +273,4 @@ TEST(SnapshotWriterTest, ANewWriterContinuesFromTheStateAfterAnyElement) {
 }
 
 }  // namespace
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -8,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_writer.h"
-#include "core/migrate/verify.h"
+#include "core/snapshot/snapshot_writer.h"
+#include "core/snapshot/verify.h"
 #include "core/storage/keys.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using ::testing::HasSubstr;
@@ -80,7 +80,7 @@ std::string ErrorWith(absl::string_view from, absl::string_view to) {
 
 // The golden file is the format: a change of it needs a new required feature.
 TEST(SnapshotDeltaTest, GoldenFile) {
-  std::ifstream in("core/migrate/testdata/golden.delta.jsonl", std::ios::binary);
+  std::ifstream in("core/snapshot/testdata/golden.delta.jsonl", std::ios::binary);
   const std::string golden(std::istreambuf_iterator<char>(in), {});
   EXPECT_EQ(Write(DeltaHeader(), Versions()), golden);
   EXPECT_THAT(golden, HasSubstr(R"("required_features":["delta"])"));
@@ -101,7 +101,7 @@ SnapshotHeader HeaderWithIndexes() {
 }
 
 TEST(SnapshotIndexesTest, GoldenFile) {
-  std::ifstream in("core/migrate/testdata/golden.indexes.jsonl", std::ios::binary);
+  std::ifstream in("core/snapshot/testdata/golden.indexes.jsonl", std::ios::binary);
   const std::string golden(std::istreambuf_iterator<char>(in), {});
   EXPECT_EQ(Write(HeaderWithIndexes(), Versions()), golden);
   const auto summary = Read(golden);
@@ -246,4 +246,4 @@ TEST(SnapshotDeltaTest, AFullSnapshotHasNoTombstones) {
 }
 
 }  // namespace
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -1,6 +1,6 @@
 // The byte-level path must agree with the general one. Random elements and damaged copies of them
 // go through both, and the results are compared.
-#include "core/migrate/snapshot_record.h"
+#include "core/snapshot/snapshot_record.h"
 
 #include <fstream>
 #include <iterator>
@@ -13,13 +13,13 @@
 #include "core/graph/codec.h"
 #include "core/graph/element_digest.h"
 #include "core/graph/random_element.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 #include "core/storage/keys.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "rapidcheck/gtest.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using ::testing::HasSubstr;
@@ -171,7 +171,7 @@ TEST(SnapshotRecordTest, ALineLongerThanThePrintersBufferIsComplete) {
 }
 
 std::string Golden() {
-  std::ifstream in("core/migrate/testdata/golden.gsnap.jsonl", std::ios::binary);
+  std::ifstream in("core/snapshot/testdata/golden.gsnap.jsonl", std::ios::binary);
   return std::string(std::istreambuf_iterator<char>(in), {});
 }
 
@@ -221,4 +221,4 @@ TEST(SnapshotTextFormsTest, AnUnreadableFormIsNamed) {
 }
 
 }  // namespace
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -1,4 +1,4 @@
-#include "core/migrate/snapshot_record.h"
+#include "core/snapshot/snapshot_record.h"
 
 #include <cstring>
 
@@ -8,7 +8,7 @@
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 // Offsets in a logical key (docs/formats/keys.md).
@@ -139,4 +139,4 @@ void RecordTally::Add(const SnapshotRecord& record) {
   digest_.content.Add(HashOf(content, end));
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -6,10 +6,10 @@
 #include "absl/strings/escaping.h"
 #include "core/base/coding.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_lines.h"
-#include "core/migrate/snapshot_record_text.h"
+#include "core/snapshot/snapshot_lines.h"
+#include "core/snapshot/snapshot_record_text.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using Kind = graph::Value::Kind;
@@ -237,4 +237,4 @@ bool ParseRecordLine(absl::string_view line, std::string* out, RecordShape* shap
   return false;
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

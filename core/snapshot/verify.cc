@@ -1,4 +1,4 @@
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +11,7 @@
 #include "core/base/status_macros.h"
 #include "core/storage/slots.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 constexpr uint64_t kPieceBytes = 1u << 20;
@@ -210,4 +210,4 @@ absl::StatusOr<SnapshotSummary> VerifySnapshot(const ReadPiece& read, size_t id_
   }
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -1,4 +1,4 @@
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 
 #include <utility>
 #include <variant>
@@ -13,12 +13,12 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_foreign.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_foreign.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/elements.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 constexpr absl::string_view kByteOrderMark = "\xef\xbb\xbf";
@@ -330,4 +330,4 @@ absl::StatusOr<SnapshotSummary> SnapshotReader::Finish() {
   return summary_;
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

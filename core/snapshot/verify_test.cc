@@ -1,4 +1,4 @@
-#include "core/migrate/verify.h"
+#include "core/snapshot/verify.h"
 
 #include <map>
 #include <string>
@@ -6,11 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 #include "core/storage/keys.h"
 #include "gtest/gtest.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 constexpr uint64_t kNodes = 20;
@@ -180,4 +180,4 @@ TEST_F(VerifyTest, DamageIsSeenInEveryPart) {
 }
 
 }  // namespace
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -27,7 +27,7 @@
 #include "core/graph/element.h"
 #include "core/graph/schema.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 inline constexpr uint64_t kSnapshotVersion = 1;
 // Adds `indexes` to the header. Only a file that has an index or constraint is written with it.
@@ -147,4 +147,4 @@ void AppendLine(std::string* out, const FooterLine& line);
 // `line` without its LF.
 absl::StatusOr<SnapshotLine> ParseLine(absl::string_view line);
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -32,13 +32,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/sha256.h"
-#include "core/migrate/snapshot_lines.h"
-#include "core/migrate/snapshot_record.h"
-#include "core/migrate/snapshot_record_text.h"
+#include "core/snapshot/snapshot_lines.h"
+#include "core/snapshot/snapshot_record.h"
+#include "core/snapshot/snapshot_record_text.h"
 #include "core/storage/digest.h"
 #include "core/storage/slots.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 struct SnapshotSummary {
   SnapshotHeader header;
@@ -132,4 +132,4 @@ class SnapshotReader {
   uint64_t blocks_ = 0;
 };
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

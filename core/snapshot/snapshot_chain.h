@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 // kDataLoss if `file` is a delta whose history has no full snapshot among `files`, while one of
 // them is a full snapshot or an earlier delta of another history of the same database. Complete
 // chains of several histories may therefore be given together, in any order.
 absl::Status CheckSameHistory(const SnapshotHeader& file, const std::vector<SnapshotHeader>& files);
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -15,9 +15,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
-#include "core/migrate/snapshot_record.h"
+#include "core/snapshot/snapshot_record.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 // Describes a key and a record that follow each other in a buffer.
 struct RecordShape {
@@ -38,4 +38,4 @@ absl::Status AppendRecordLine(std::string* out, const SnapshotRecord& record, Ep
 // `out` unchanged.
 bool ParseRecordLine(absl::string_view line, std::string* out, RecordShape* shape);
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -13,7 +13,7 @@
 #include "core/storage/digest.h"
 #include "core/storage/slots.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 // The views are valid only during the call that receives the record.
 struct SnapshotRecord {
@@ -69,4 +69,4 @@ class RecordTally {
   std::string buffer_;
 };
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -26,9 +26,9 @@
 
 #include "absl/status/statusor.h"
 #include "core/env/scratch_file.h"
-#include "core/migrate/snapshot_reader.h"
+#include "core/snapshot/snapshot_reader.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 
 // A word holds up to 64 neighbouring ids. Nodes and relationships have this many words each; a
 // table of them takes 34 MiB.
@@ -61,4 +61,4 @@ absl::StatusOr<SnapshotSummary> VerifySnapshot(const ReadPiece& read,
                                                size_t id_words_max = kVerifyIdWordsMax,
                                                env::ScratchFile* scratch = nullptr);
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

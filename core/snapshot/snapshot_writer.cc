@@ -1,4 +1,4 @@
-#include "core/migrate/snapshot_writer.h"
+#include "core/snapshot/snapshot_writer.h"
 
 #include <utility>
 #include <vector>
@@ -9,10 +9,10 @@
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
-#include "core/migrate/snapshot_record_text.h"
+#include "core/snapshot/snapshot_record_text.h"
 #include "core/storage/keys.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 absl::Status Named(absl::string_view key, const absl::Status& status) {
@@ -215,4 +215,4 @@ void SnapshotWriter::Emit(const std::string& text) {
 
 std::string SnapshotWriter::TakeOutput() { return std::exchange(output_, {}); }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -15,9 +15,9 @@
 #include "core/graph/schema_rules.h"
 #include "core/graph/text/analyzer.h"
 #include "core/graph/user_rules.h"
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 using Json = nlohmann::json;
@@ -554,4 +554,4 @@ absl::StatusOr<SnapshotLine> ParseLine(absl::string_view line) {
   return out;
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

@@ -1,4 +1,4 @@
-#include "core/migrate/snapshot_foreign.h"
+#include "core/snapshot/snapshot_foreign.h"
 
 #include <algorithm>
 
@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 constexpr size_t kExaminedBytes = 4096;
@@ -70,4 +70,4 @@ std::string DescribeForeignFile(absl::string_view first_line) {
   return "";
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot

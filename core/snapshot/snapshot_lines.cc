@@ -1,4 +1,4 @@
-#include "core/migrate/snapshot_lines.h"
+#include "core/snapshot/snapshot_lines.h"
 
 #include <charconv>
 #include <cmath>
@@ -13,7 +13,7 @@
 #include "core/graph/temporal_text.h"
 #include "core/graph/user_rules.h"
 
-namespace graphdb::migrate {
+namespace graphdb::snapshot {
 namespace {
 
 constexpr int64_t kExactInDouble = int64_t{1} << 53;
@@ -356,4 +356,4 @@ void AppendLine(std::string* out, const FooterLine& line) {
   absl::StrAppend(out, "}\n");
 }
 
-}  // namespace graphdb::migrate
+}  // namespace graphdb::snapshot
