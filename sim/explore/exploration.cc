@@ -4,7 +4,6 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "core/env/random.h"
 #include "sim/env/mixing.h"
 
 namespace graphdb::sim {
@@ -53,24 +52,16 @@ Exploration::Round Exploration::Next() {
   Round round;
   while (round.size() < kRound && !exhausted_) {
     if (const std::optional<uint64_t> seed = SeedForPair(round.size())) {
-      round.push_back({*seed, *seed});
+      round.push_back(*seed);
       continue;
     }
-    const bool guided = options_.guided && !corpus_.empty() && round.size() % 2 == 1;
-    if (!guided) {
-      round.push_back({next_seed_, next_seed_});
-      exhausted_ = next_seed_++ == options_.last_seed;
-      continue;
-    }
-    Random rng(StreamSeed(options_.first_seed, "explore.guided", guided_++));
-    // The newer half of the corpus as often as all of it: what is new is near more.
-    const size_t from = rng.Chance(1, 2) ? corpus_.size() / 2 : 0;
-    round.push_back({corpus_[from + rng.Below(corpus_.size() - from)], rng.Next() >> 1});
+    round.push_back(next_seed_);
+    exhausted_ = next_seed_++ == options_.last_seed;
   }
   return round;
 }
 
-Features Exploration::Take(const Trial& trial, const Features& features) {
+Features Exploration::Take(const Features& features) {
   Features fresh;
   bool behaved_anew = false;
   for (const uint32_t feature : features) {
@@ -78,9 +69,7 @@ Features Exploration::Take(const Trial& trial, const Features& features) {
     fresh.push_back(feature);
     if (!pairs_.NoteMet(feature)) behaved_anew = true;
   }
-  if (!behaved_anew) return fresh;
-  if (corpus_.size() == kCorpusMax) corpus_.erase(corpus_.begin());
-  if (corpus_.empty() || corpus_.back() != trial.profile) corpus_.push_back(trial.profile);
+  if (behaved_anew) ++novel_runs_;
   return fresh;
 }
 

@@ -18,10 +18,10 @@ TEST(ExplorationTest, AUniformOneTriesEverySeedOnce) {
   Exploration exploration({.first_seed = 5, .last_seed = 5 + 2 * Exploration::kRound});
   uint64_t expected = 5;
   for (auto round = exploration.Next(); !round.empty(); round = exploration.Next()) {
-    for (const Trial& trial : round) {
-      EXPECT_EQ(trial, (Trial{expected, expected}));
+    for (const uint64_t seed : round) {
+      EXPECT_EQ(seed, expected);
       ++expected;
-      exploration.Take(trial, {static_cast<uint32_t>(trial.seed)});
+      exploration.Take({static_cast<uint32_t>(seed)});
     }
   }
   EXPECT_EQ(expected, 6 + 2 * Exploration::kRound);
@@ -33,62 +33,34 @@ TEST(ExplorationTest, TheLastSeedOfAllIsTheLast) {
   EXPECT_THAT(exploration.Next(), IsEmpty());
 }
 
-TEST(ExplorationTest, AGuidedOneRunsProfilesAgainThatShowedSomethingNew) {
-  Exploration exploration({.first_seed = 100, .guided = true});
-  for (const Trial& trial : exploration.Next()) {
-    exploration.Take(trial, trial.seed == 107 ? Features{1, 2, 9} : Features{});
-  }
-  EXPECT_THAT(exploration.corpus(), ElementsAre(107));
-  size_t guided = 0;
-  for (const Trial& trial : exploration.Next()) {
-    if (trial.profile == trial.seed) continue;
-    EXPECT_EQ(trial.profile, 107u);
-    ++guided;
-  }
-  EXPECT_EQ(guided, Exploration::kRound / 2);
-}
-
 TEST(ExplorationTest, APairThatHasNotMetGetsALimitedNumberOfTrials) {
   Exploration exploration({.first_seed = 1, .seeks_pairs_after = 1});
   std::vector<std::string> met = CompatiblePairs();
   const std::string missing = "bank+crashes";
   ASSERT_EQ(std::erase(met, missing), 1u);
-  exploration.Take({1, 1}, FeaturesOf(RunResult(), met));
-  EXPECT_THAT(exploration.corpus(), IsEmpty());
+  exploration.Take(FeaturesOf(RunResult(), met));
+  EXPECT_EQ(exploration.novel_runs(), 0u);
   uint64_t next_uniform = 1;
   uint32_t aimed = 0;
   for (int round = 0; round < 5; ++round) {
-    for (const Trial& trial : exploration.Next()) {
-      if (trial.seed == next_uniform) {
+    for (const uint64_t seed : exploration.Next()) {
+      if (seed == next_uniform) {
         ++next_uniform;
         continue;
       }
-      EXPECT_THAT(PairsPlanned(trial.profile), testing::Contains(missing));
+      EXPECT_THAT(PairsPlanned(seed), testing::Contains(missing));
       ++aimed;
     }
   }
   EXPECT_EQ(aimed, PairSeeker::kAttemptsMax);
 }
 
-TEST(ExplorationTest, TheSameFeaturesLeadToTheSameTrials) {
-  Exploration a({.first_seed = 1, .guided = true});
-  Exploration b({.first_seed = 1, .guided = true});
-  for (int round = 0; round < 4; ++round) {
-    const auto trials = a.Next();
-    EXPECT_EQ(trials, b.Next());
-    for (const Trial& trial : trials) {
-      const Features features = {static_cast<uint32_t>(trial.seed % 50)};
-      EXPECT_EQ(a.Take(trial, features), b.Take(trial, features));
-    }
-  }
-}
-
 TEST(ExplorationTest, OnlyWhatNoTrialShowedBeforeIsNew) {
   Exploration exploration({});
-  EXPECT_THAT(exploration.Take({1, 1}, {3, 5}), ElementsAre(3, 5));
-  EXPECT_THAT(exploration.Take({2, 2}, {3, 4, 5}), ElementsAre(4));
-  EXPECT_THAT(exploration.Take({3, 3}, {3, 4, 5}), IsEmpty());
-  EXPECT_THAT(exploration.corpus(), ElementsAre(1, 2));
+  EXPECT_THAT(exploration.Take({3, 5}), ElementsAre(3, 5));
+  EXPECT_THAT(exploration.Take({3, 4, 5}), ElementsAre(4));
+  EXPECT_THAT(exploration.Take({3, 4, 5}), IsEmpty());
+  EXPECT_EQ(exploration.novel_runs(), 2u);
 }
 
 TEST(FeaturesTest, CountsByMagnitudeAndFaultsByPairs) {
@@ -107,10 +79,10 @@ TEST(FeaturesTest, CountsByMagnitudeAndFaultsByPairs) {
 
 TEST(JournalTest, ALineIsReadAsItWasWritten) {
   JournalLine line;
-  line.trial = {17, 18};
+  line.seed = 17;
   line.trace_hash = 0x0123456789abcdef;
   line.events = 99;
-  EXPECT_EQ(FormatJournalLine(line), "17 18 ok 0123456789abcdef 99 -\n");
+  EXPECT_EQ(FormatJournalLine(line), "17 17 ok 0123456789abcdef 99 -\n");
   line.fresh = {1, 0xfe};
   line.verdict = RunResult::Verdict::kViolation;
   line.oracle = "bank";
@@ -125,7 +97,7 @@ TEST(JournalTest, ALineIsReadAsItWasWritten) {
 
 TEST(JournalTest, WhatACrashToreOffIsNoLine) {
   JournalLine line;
-  line.trial = {17, 18};
+  line.seed = 17;
   line.verdict = RunResult::Verdict::kViolation;
   line.oracle = "bank";
   line.message = "sum 3";

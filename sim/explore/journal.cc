@@ -33,8 +33,7 @@ bool ParseFeatures(absl::string_view text, Features* features) {
 std::string JournalHead(const ExploreOptions& options, absl::string_view commit,
                         absl::string_view mutant) {
   return absl::StrCat("graphdb-explore 1 commit=", commit, " first=", options.first_seed,
-                      " last=", options.last_seed, " guided=", options.guided ? 1 : 0,
-                      " mutant=", mutant, "\n");
+                      " last=", options.last_seed, " guided=0 mutant=", mutant, "\n");
 }
 
 std::string FormatJournalLine(const JournalLine& line) {
@@ -44,8 +43,8 @@ std::string FormatJournalLine(const JournalLine& line) {
   }
   const auto hex = [](std::string* out, uint32_t f) { absl::StrAppend(out, absl::Hex(f)); };
   std::string text =
-      absl::StrCat(line.trial.profile, " ", line.trial.seed, " ", verdict, " ",
-                   TraceHash::HexOf(line.trace_hash), " ", line.events, " ",
+      absl::StrCat(line.seed, " ", line.seed, " ", verdict, " ", TraceHash::HexOf(line.trace_hash),
+                   " ", line.events, " ",
                    line.fresh.empty() ? std::string("-") : absl::StrJoin(line.fresh, ",", hex));
   if (line.verdict != Verdict::kOk) {
     absl::StrAppend(&text, " ", line.oracle, " \"", absl::CEscape(line.message), "\"");
@@ -63,9 +62,8 @@ std::optional<JournalLine> ParseJournalLine(absl::string_view text) {
     line.verdict = value;
     known = true;
   }
-  if (!known || !absl::SimpleAtoi(words[0], &line.trial.profile) ||
-      !absl::SimpleAtoi(words[1], &line.trial.seed) || words[3].size() != 16 ||
-      !absl::SimpleHexAtoi(words[3], &line.trace_hash) ||
+  if (!known || words[0] != words[1] || !absl::SimpleAtoi(words[1], &line.seed) ||
+      words[3].size() != 16 || !absl::SimpleHexAtoi(words[3], &line.trace_hash) ||
       !absl::SimpleAtoi(words[4], &line.events) || !ParseFeatures(words[5], &line.fresh)) {
     return std::nullopt;
   }

@@ -5,7 +5,7 @@
 //   17 17 ok c5f6d0288ad60e84 23652 1f,2c,b3
 //   18 18 failed 0123456789abcdef 1200 4d bank "sum 3: client3@..."
 //
-// profile, seed, verdict, trace hash, events, features that were new; of a
+// the seed twice, verdict, trace hash, events, features that were new; of a
 // failure its oracle and message.
 //
 // Invariants:
@@ -25,7 +25,7 @@
 namespace graphdb::sim {
 
 struct JournalLine {
-  Trial trial;
+  uint64_t seed = 0;
   RunResult::Verdict verdict = RunResult::Verdict::kOk;
   uint64_t trace_hash = 0;
   uint64_t events = 0;

@@ -105,12 +105,10 @@ TEST(ExploreArgumentsTest, ARangeIsRunAsItIsAndTimeSeeksPairs) {
   ASSERT_TRUE(range.ok());
   EXPECT_EQ(range->options.first_seed, 3u);
   EXPECT_EQ(range->options.last_seed, 9u);
-  EXPECT_FALSE(range->options.guided);
   EXPECT_FALSE(range->options.seeks_pairs_after.has_value());
   EXPECT_EQ(range->json, "x");
   const auto timed = ParseExplore({"--seconds", "60", "--seed-base", "7"});
   ASSERT_TRUE(timed.ok());
-  EXPECT_FALSE(timed->options.guided);
   EXPECT_TRUE(timed->options.seeks_pairs_after.has_value());
   EXPECT_EQ(timed->options.first_seed, 7u);
   EXPECT_FALSE(ParseExplore({"--seeds", "3..9", "--seed-base", "7"}).ok());
@@ -128,10 +126,10 @@ TEST(ExploreArgumentsTest, TheFilesThatTheJsonNamesHaveAPlace) {
   EXPECT_EQ(out_of({}), " given");
 }
 
-TEST(ExploreArgumentsTest, TheReplayLineOfAGuidedTrialNamesItsProfile) {
-  EXPECT_EQ(TrialReplayLine({5, 9}, "toy.b", ""),
-            "tools/dev sim run --swarm --seed 9 --profile 5 --mutate=toy.b --at unknown");
-  EXPECT_EQ(TrialReplayLine({9, 9}, "", "abc"), "tools/dev sim run --swarm --seed 9 --at abc");
+TEST(ExploreArgumentsTest, TheReplayLineNamesTheMutantAndTheCommit) {
+  EXPECT_EQ(TrialReplayLine(9, "toy.b", ""),
+            "tools/dev sim run --swarm --seed 9 --mutate=toy.b --at unknown");
+  EXPECT_EQ(TrialReplayLine(9, "", "abc"), "tools/dev sim run --swarm --seed 9 --at abc");
 }
 
 TEST(ArgumentsTest, ReplayLineCanBePasted) {

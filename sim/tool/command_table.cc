@@ -164,7 +164,7 @@ CommandSpec Explore() {
               {"--seeds", "A..B", "Run every seed from A to B"},
               {"--seconds", "S", "Search for S seconds of wall time"},
               {"--seed-base", "B", "With --seconds: the first seed (default: 1)"},
-              {"--guided", "yes|no", "Rerun profiles that reached new code (default: no)"},
+              {"--guided", "yes|no", "Accepted for older scripts; it has no effect"},
               {"--out", "DIR",
                "Keep failures and a journal in DIR; the same command resumes a stopped search"},
               {"--json", "FILE", "Write a JSON report; without --out, DIR is FILE.d"},

@@ -39,8 +39,7 @@ absl::Status SetOption(absl::string_view option, absl::string_view value, Explor
     if (absl::SimpleAtoi(value, &to->options.first_seed)) return absl::OkStatus();
     return Expected(option, value, "a number from 0 to 2^64-1");
   }
-  if (option == "--guided") {
-    to->options.guided = value == "yes";
+  if (option == "--guided") {  // it has no effect
     return value == "yes" || value == "no" ? absl::OkStatus()
                                            : Expected(option, value, "yes or no");
   }

@@ -93,26 +93,22 @@ class Explorer {
     return StopAsked() || (arguments_.seconds != 0 && Seconds() >= arguments_.seconds);
   }
 
-  RunOptions OptionsOf(const Trial& trial) const {
-    RunOptions options =
-        statements_ ? DrawSwarmOptions(trial.profile) : DrawStoreOptions(trial.profile);
-    options.seed = trial.seed;
+  RunOptions OptionsOf(uint64_t seed) const {
+    RunOptions options = statements_ ? DrawSwarmOptions(seed) : DrawStoreOptions(seed);
+    options.seed = seed;
     options.mutant = arguments_.mutant;
     return options;
   }
 
   // For the files made of it.
-  std::string FoundAt(const Trial& trial) const {
-    return absl::StrCat(
-        "seed ", trial.seed,
-        trial.profile == trial.seed ? "" : absl::StrCat(" --profile ", trial.profile), " at ",
-        arguments_.commit);
+  std::string FoundAt(uint64_t seed) const {
+    return absl::StrCat("seed ", seed, " at ", arguments_.commit);
   }
 
-  RunResult Execute(const Trial& trial) const {
+  RunResult Execute(uint64_t seed) const {
     SetCostlyChecks(true);
     TripwireArmed armed;
-    return ExecuteRun(OptionsOf(trial), factory_, {});
+    return ExecuteRun(OptionsOf(seed), factory_, {});
   }
 
   // What the journal has of it is its beginning: results are written in order.
@@ -121,7 +117,7 @@ class Explorer {
     campaign.jobs = arguments_.jobs;
     campaign.seed_timeout_s = arguments_.seed_timeout_s;
     for (size_t i = 0; i < round.size(); ++i) {
-      const auto done = out_.done().find({round[i].profile, round[i].seed});
+      const auto done = out_.done().find(round[i]);
       if (done == out_.done().end()) {
         campaign.seeds.push_back(i);
         continue;
@@ -145,9 +141,9 @@ class Explorer {
         });
   }
 
-  void Report(const Trial& trial, const RunResult& result) {
+  void Report(uint64_t seed, const RunResult& result) {
     JournalLine line;
-    line.trial = trial;
+    line.seed = seed;
     line.verdict = result.verdict;
     line.trace_hash = result.trace_hash;
     line.events = result.events;
@@ -156,11 +152,11 @@ class Explorer {
     for (const auto& [probe, count] : result.cover) out_.Reach(probe);
     std::vector<std::string> pairs;
     if (double cpu = 0; statements_ && absl::SimpleAtod(result.attachment, &cpu)) {
-      features_.AddRun(trial.profile, cpu);
-      pairs = PairsMet(trial.profile, result);
+      features_.AddRun(seed, cpu);
+      pairs = PairsMet(seed, result);
     }
     for (const std::string& pair : pairs) out_.Meet(pair);
-    line.fresh = exploration_.Take(trial, FeaturesOf(result, pairs));
+    line.fresh = exploration_.Take(FeaturesOf(result, pairs));
     totals_.Add(result);
     out_.Append(line);
     Count(line);
@@ -169,19 +165,18 @@ class Explorer {
 
   void Count(const JournalLine& line) {
     ++trials_;
-    if (line.trial.profile == line.trial.seed) ++uniform_;
     events_ += line.events;
     if (line.verdict == Verdict::kOk) return;
     (line.verdict == Verdict::kViolation ? failed_ : undecided_) += 1;
     Scenario scenario;
-    scenario.options = OptionsOf(line.trial);
-    scenario.found = FoundAt(line.trial);
+    scenario.options = OptionsOf(line.seed);
+    scenario.found = FoundAt(line.seed);
     scenario.oracle = line.oracle;
     scenario.mutant = arguments_.mutant;
-    const std::string replay = TrialReplayLine(line.trial, arguments_.mutant, arguments_.commit);
+    const std::string replay = TrialReplayLine(line.seed, arguments_.mutant, arguments_.commit);
     const std::string file = out_.WriteFailure(line, scenario, replay);
-    failures_.push_back({{"seed", line.trial.seed},
-                         {"profile", line.trial.profile},
+    failures_.push_back({{"seed", line.seed},
+                         {"profile", line.seed},
                          {"verdict", line.verdict == Verdict::kViolation ? "failed" : "undecided"},
                          {"oracle", line.oracle},
                          {"message", line.message},
@@ -195,7 +190,7 @@ class Explorer {
     shown.verdict = line.verdict;
     shown.oracle = line.oracle;
     shown.message = line.message;
-    std::printf("seed %llu: %sreplay: %s\n", static_cast<unsigned long long>(line.trial.seed),
+    std::printf("seed %llu: %sreplay: %s\n", static_cast<unsigned long long>(line.seed),
                 VerdictLine(shown).c_str(), replay.c_str());
     std::fflush(stdout);
     WriteJson();
@@ -210,16 +205,16 @@ class Explorer {
       const std::string file = out_.ShrunkName(line);
       if (!std::ifstream(file).good() && !Shrink(line, file)) continue;
       failures_[i]["shrunk"] = file;
-      std::printf("seed %llu: shrunk: %s\n", static_cast<unsigned long long>(line.trial.seed),
+      std::printf("seed %llu: shrunk: %s\n", static_cast<unsigned long long>(line.seed),
                   file.c_str());
     }
   }
 
   bool Shrink(const JournalLine& line, const std::string& file) {
     const std::optional<Shrunk> shrunk = ShrinkRun(
-        OptionsOf(line.trial), {arguments_.shrink_s, arguments_.jobs}, factory_, /*tell=*/false);
+        OptionsOf(line.seed), {arguments_.shrink_s, arguments_.jobs}, factory_, /*tell=*/false);
     if (!shrunk || StopAsked()) return false;  // who goes on gives it all its time
-    std::ofstream(file) << ShrunkFile(*shrunk, FoundAt(line.trial), "", file);
+    std::ofstream(file) << ShrunkFile(*shrunk, FoundAt(line.seed), "", file);
     return true;
   }
 
@@ -239,8 +234,7 @@ class Explorer {
     }
     std::fprintf(stderr, "explore: %llu trials, %.1f/s, %llu failed, corpus %zu, %s\n",
                  static_cast<unsigned long long>(trials_), rate,
-                 static_cast<unsigned long long>(failed_), exploration_.corpus().size(),
-                 left.c_str());
+                 static_cast<unsigned long long>(failed_), exploration_.novel_runs(), left.c_str());
   }
 
   // False, with a complaint, where it can't be written.
@@ -249,13 +243,13 @@ class Explorer {
     const Json report = {{"failures", failures_},
                          {"totals",
                           {{"seeds", trials_},
-                           {"uniform", uniform_},
+                           {"uniform", trials_},
                            {"failed", failed_},
                            {"undecided", undecided_},
                            {"events", events_},
                            {"wall_seconds", Seconds()},
                            {"cpu_seconds", CpuSeconds()},
-                           {"corpus", exploration_.corpus().size()},
+                           {"corpus", exploration_.novel_runs()},
                            {"features", exploration_.features_seen()}}},
                          {"probes_never_hit", NeverHit(KnownProbes(), out_.probes())},
                          {"pairs_met", out_.pairs()},
@@ -312,7 +306,6 @@ class Explorer {
   bool complete_ = false;
   double progress_at_ = 0;
   uint64_t trials_ = 0;
-  uint64_t uniform_ = 0;  // of them: not guided
   uint64_t failed_ = 0;
   uint64_t undecided_ = 0;
   uint64_t events_ = 0;
@@ -320,10 +313,8 @@ class Explorer {
 
 }  // namespace
 
-std::string TrialReplayLine(const Trial& trial, const std::string& mutant,
-                            const std::string& commit) {
-  return absl::StrCat(ReplayProgram(), " run --swarm --seed ", trial.seed,
-                      trial.profile == trial.seed ? "" : absl::StrCat(" --profile ", trial.profile),
+std::string TrialReplayLine(uint64_t seed, const std::string& mutant, const std::string& commit) {
+  return absl::StrCat(ReplayProgram(), " run --swarm --seed ", seed,
                       mutant.empty() ? "" : absl::StrCat(" --mutate=", mutant),
                       ReplayCommitOption(commit));
 }

@@ -20,8 +20,7 @@
 namespace graphdb::sim {
 
 // The line that runs a trial again from a clone.
-std::string TrialReplayLine(const Trial& trial, const std::string& mutant,
-                            const std::string& commit);
+std::string TrialReplayLine(uint64_t seed, const std::string& mutant, const std::string& commit);
 
 // Takes the options of `explore`; returns the exit status.
 int ExploreMain(const GivenOptions& args, const ProgramFactory& factory, bool statements);

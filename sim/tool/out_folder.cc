@@ -80,7 +80,7 @@ absl::Status OutFolder::ReadJournal(const std::string& head) {
       return absl::InvalidArgumentError(
           absl::StrCat(path, ":", i + 1, ":1: '", lines[i], "': expected a journal line"));
     }
-    done_.emplace(std::pair(line->trial.profile, line->trial.seed), *line);
+    done_.emplace(line->seed, *line);
   }
   return absl::OkStatus();
 }
@@ -120,8 +120,7 @@ std::string OutFolder::ShrunkName(const JournalLine& line) const {
 
 std::string OutFolder::NameOf(const JournalLine& line, absl::string_view ending) const {
   if (folder_.empty()) return "";
-  return absl::StrCat(folder_, "/failures/", line.oracle, "-", line.trial.profile, "-",
-                      line.trial.seed, ending);
+  return absl::StrCat(folder_, "/failures/", line.oracle, "-", line.seed, "-", line.seed, ending);
 }
 
 }  // namespace graphdb::sim

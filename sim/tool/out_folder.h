@@ -36,7 +36,7 @@ class OutFolder {
   absl::Status Open(const std::string& folder, const std::string& head);
 
   // Of the journal, by profile and seed.
-  const std::map<std::pair<uint64_t, uint64_t>, JournalLine>& done() const { return done_; }
+  const std::map<uint64_t, JournalLine>& done() const { return done_; }
   // Those reached.
   const std::set<std::string>& probes() const { return probes_.names; }
   const std::set<std::string>& pairs() const { return pairs_.names; }
@@ -72,7 +72,7 @@ class OutFolder {
   std::string folder_;
   std::ofstream journal_;
   bool fresh_ = true;  // the journal has no head yet
-  std::map<std::pair<uint64_t, uint64_t>, JournalLine> done_;
+  std::map<uint64_t, JournalLine> done_;
   NameFile probes_;
   NameFile pairs_;
   double seconds_before_ = 0;

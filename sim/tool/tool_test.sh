@@ -218,11 +218,11 @@ expect 0 'graphdb-sim explore' -- explore --help
 # Its time is that of all sittings; what they found is told again.
 expect 1 '^runs [1-9]' -- explore --seconds 1 --mutate toy.check --out timed --shrink 0
 expect 1 '^runs 0,' -- explore --seconds 1 --mutate toy.check --out timed --shrink 0
-# The replay line of a guided trial replays it.
-expect 1 '^replay: .*--profile' -- explore --seeds 1..200 --guided yes --mutate toy.edges
-line=$(grep -m 1 -e '--profile' <<<"$output")
+# The replay line replays it, and --guided is accepted.
+expect 1 '^replay: ' -- explore --seeds 1..200 --guided yes --mutate toy.edges
+line=$(grep -m 1 '^replay: ' <<<"$output")
 read -ra words <<<"${line#replay: tools/dev sim }"
-expect 1 '^verdict: FAILED' -- "${words[@]:0:6}" "${words[6]}"
+expect 1 '^verdict: FAILED' -- "${words[@]:0:5}"
 # Stopped, it says what it has, and leaves no worker behind.
 "$sim" explore --seconds 600 --seed-base 5000 --out stopped >stopped.txt 2>&1 &
 sleep 1
