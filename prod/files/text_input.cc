@@ -179,8 +179,7 @@ void TextInput::Rewind() {
 }
 
 std::optional<double> TextInput::fraction() const {
-  if (file_ == nullptr || file_->size().value_or(0) == 0) return std::nullopt;
-  return static_cast<double>(file_->position()) / static_cast<double>(*file_->size());
+  return file_ == nullptr ? std::nullopt : file_->fraction();
 }
 
 }  // namespace graphdb::prod
