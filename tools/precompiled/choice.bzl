@@ -10,6 +10,7 @@ PRECOMPILED_COPTS = {
     "cypher": _NO_UNWINDING,
     "graph": _NO_UNWINDING,
     "libraries": _NO_UNWINDING,
+    "peers": _NO_UNWINDING,
     "prod": [],
     "sim": _NO_UNWINDING,
     "test": ["-O0"],
@@ -19,6 +20,7 @@ PRECOMPILED_COPTS = {
 _HEADERS = {
     "core": "graph",
     "core/base": "libraries",
+    "core/cluster": "peers",
     "core/cluster/admin": "cluster",
     "core/cluster/backup": "cluster",
     "core/cluster/feed": "cluster",
@@ -45,7 +47,7 @@ _HEADERS = {
     "sim/tool/user_files": "prod",
     "sim/tool:command_line": "prod",
     "sim/tripwire": "libraries",
-    "sim/world": "graph",
+    "sim/world": "peers",
     "sim/world:cluster_program": "cluster",
 }
 

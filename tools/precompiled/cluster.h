@@ -2,4 +2,4 @@
 #pragma once
 
 #include "core/cluster/control/context.h"
-#include "tools/precompiled/graph.h"
+#include "tools/precompiled/peers.h"

@@ -11,8 +11,6 @@
 #include "core/graph/index_key.h"
 #include "core/graph/schema.h"
 #include "proto/client.pb.h"
-#include "proto/live.pb.h"
-#include "proto/peer.pb.h"
 #include "proto/records.pb.h"
 #include "proto/shard.pb.h"
 #include "tools/precompiled/libraries.h"

@@ -10,4 +10,4 @@
 
 #include "absl/time/time.h"
 #include "nlohmann/json.hpp"
-#include "tools/precompiled/graph.h"
+#include "tools/precompiled/peers.h"

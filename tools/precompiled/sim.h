@@ -3,4 +3,4 @@
 
 #include "sim/check/history.h"
 #include "sim/world/world.h"
-#include "tools/precompiled/graph.h"
+#include "tools/precompiled/peers.h"
