@@ -6,17 +6,10 @@
 #include <string>
 
 #include "benchmark/benchmark.h"
-#include "core/base/check.h"
 #include "core/base/sha256.h"
-#include "core/cluster/peer/peer_frame.h"
-#include "proto/peer.pb.h"
 
-namespace graphdb::cluster {
+namespace graphdb {
 namespace {
-
-constexpr char kClusterId[] = "0123456789abcdef";
-constexpr StoreId kStore(0x1234'5678'9abc'def0);
-constexpr int kRaftMessagesPerFrame = 2;
 
 std::string Payload(const benchmark::State& state) {
   std::string bytes(static_cast<size_t>(state.range(0)), 'x');
@@ -42,32 +35,5 @@ void Sha256Libmd(benchmark::State& state) {
 }
 BENCHMARK(Sha256Libmd)->Arg(200)->Arg(65536);
 
-void FrameHandwritten(benchmark::State& state) {
-  const std::string raft = Payload(state);
-  while (state.KeepRunning()) {
-    PeerFrame sent{.cluster_id = kClusterId, .store = kStore};
-    for (int i = 0; i < kRaftMessagesPerFrame; ++i) sent.raft.push_back(raft);
-    const std::string bytes = EncodeFrame(sent);
-    PeerFrame received;
-    GRAPHDB_CHECK(DecodeFrame(bytes, &received));
-  }
-}
-BENCHMARK(FrameHandwritten)->Arg(64)->Arg(4096);
-
-// Reusing both messages is the best case for protobuf.
-void FrameProtobuf(benchmark::State& state) {
-  const std::string raft = Payload(state);
-  v1::PeerMessage sent;
-  v1::PeerMessage received;
-  while (state.KeepRunning()) {
-    sent.Clear();
-    sent.set_cluster_id(kClusterId);
-    sent.set_store_id(kStore.value());
-    for (int i = 0; i < kRaftMessagesPerFrame; ++i) sent.add_raft(raft);
-    GRAPHDB_CHECK(received.ParseFromString(sent.SerializeAsString()));
-  }
-}
-BENCHMARK(FrameProtobuf)->Arg(64)->Arg(4096);
-
 }  // namespace
-}  // namespace graphdb::cluster
+}  // namespace graphdb

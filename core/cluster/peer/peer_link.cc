@@ -13,15 +13,6 @@ PeerLink::PeerLink(env::Env& env, const Identity& identity, PeerHandler& handler
   next_call_ = env.random.Stream("cluster.call", 0).Next();
 }
 
-void PeerLink::OnMessage(NodeId from, absl::string_view bytes) {
-  if (muted_) return;
-  PeerFrame frame;
-  if (!DecodeFrame(bytes, &frame)) return OnRareMessage(from, bytes);
-  if (IsOurs(frame.cluster_id) && handler_.Accepts(from, frame.store)) {
-    OnFrame(from, std::move(frame));
-  }
-}
-
 void PeerLink::OnStranger(NodeId from, absl::string_view bytes) {
   constexpr size_t kGreetingBytesMax = 64u << 10;
   v1::PeerMessage message;
@@ -42,15 +33,12 @@ Duration PeerLink::PaceTransfer(uint64_t bytes, uint64_t bytes_per_second) {
   return transfers_paid_until_ - now;
 }
 
-void PeerLink::Transmit(NodeId to, std::string bytes) {
-  if (!muted_) env_.network.Send(to, std::move(bytes));
-}
-
 bool PeerLink::IsOurs(absl::string_view cluster_id) const {
   return !cluster_id.empty() && cluster_id == identity_.cluster_id;
 }
 
-void PeerLink::OnRareMessage(NodeId from, absl::string_view bytes) {
+void PeerLink::OnMessage(NodeId from, absl::string_view bytes) {
+  if (muted_) return;
   v1::PeerMessage message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     env_.log.Log(env::LogLevel::kWarning, "cluster",
@@ -65,28 +53,35 @@ void PeerLink::OnRareMessage(NodeId from, absl::string_view bytes) {
   }
   const StoreId store(message.store_id());
   if (!IsOurs(message.cluster_id()) || !handler_.Accepts(from, store)) return;
-  OnFrame(from, TakeFrame(&message));
-  if (message.has_presence()) {
+  if (message.declines_leadership()) handler_.OnDeclines(from);
+  handler_.OnNewest(from, shard::VersionOf(message.newest_version()));
+  if (!message.raft().empty()) {
+    Cork();
+    for (const std::string& raft : message.raft()) handler_.OnRaftMessage(from, raft);
+    Uncork();
+  }
+  OnBody(from, message);
+}
+
+void PeerLink::OnBody(NodeId from, v1::PeerMessage& message) {
+  const StoreId store(message.store_id());
+  if (message.has_request()) {
+    v1::RpcRequest& request = *message.mutable_request();
+    handler_.OnRequest(from, store,
+                       {request.id(), ShardId(static_cast<uint16_t>(request.group())),
+                        std::move(*request.mutable_body()), request.pass_on(),
+                        NodeId(request.node()), Term(request.term())});
+  } else if (message.has_response()) {
+    v1::RpcResponse& response = *message.mutable_response();
+    const absl::Status status(static_cast<absl::StatusCode>(response.code()), response.message());
+    FinishCall(response.id(),
+               RpcResponse{response.id(), status, std::move(*response.mutable_body())});
+  } else if (message.has_presence()) {
     handler_.OnPresence(from, store, message.presence());
   } else if (message.has_snapshot_piece()) {
     handler_.OnSnapshotPiece(from, std::move(*message.mutable_snapshot_piece()));
   } else if (message.has_snapshot_ack()) {
     handler_.OnSnapshotAck(from, message.snapshot_ack());
-  }
-}
-
-void PeerLink::OnFrame(NodeId from, PeerFrame&& frame) {
-  if (frame.declines_leadership) handler_.OnDeclines(from);
-  handler_.OnNewest(from, shard::VersionOf(frame.newest_version));
-  if (!frame.raft.empty()) {
-    Cork();
-    for (const absl::string_view raft : frame.raft) handler_.OnRaftMessage(from, raft);
-    Uncork();
-  }
-  if (frame.request) handler_.OnRequest(from, frame.store, *std::move(frame.request));
-  if (frame.response) {
-    const uint64_t id = frame.response->id;
-    FinishCall(id, *std::move(frame.response));
   }
 }
 
@@ -111,44 +106,37 @@ void PeerLink::FlushRaft() {
   }
 }
 
-PeerFrame PeerLink::NewFrame() const {
-  PeerFrame frame;
-  frame.cluster_id = identity_.cluster_id;
-  frame.store = identity_.store;
-  frame.declines_leadership = handler_.declines_leadership();
+std::string PeerLink::Encode(v1::PeerMessage& message) const {
+  message.set_cluster_id(identity_.cluster_id);
+  message.set_store_id(identity_.store.value());
+  message.set_declines_leadership(handler_.declines_leadership());
   const uint32_t newest = handler_.newest_version();
-  if (newest > shard::kFirstClusterVersion && !handler_.holds_version())
-    frame.newest_version = newest;
-  return frame;
+  const bool states_newest = handler_.holds_version()
+                                 ? message.has_hello() || message.has_hello_reply()
+                                 : newest > shard::kFirstClusterVersion;
+  message.set_newest_version(states_newest ? newest : 0);
+  return message.SerializeAsString();
 }
 
-// As many in a frame as fit.
-void PeerLink::SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent) {
-  for (auto next = messages.begin(); next != messages.end();) {
-    PeerFrame frame = NewFrame();
+// As many in a message as fit. It takes their bytes.
+void PeerLink::SendRaft(NodeId to, std::vector<std::string>& messages, bool urgent) {
+  for (auto next = messages.begin(); next != messages.end() && !muted_;) {
+    v1::PeerMessage message;
     size_t bytes = 0;
     do {
       bytes += next->size();
-      frame.raft.push_back(*next++);
+      message.add_raft(std::move(*next++));
     } while (next != messages.end() && bytes + next->size() <= env::kNetworkMessageBytesMax / 2);
-    if (urgent && !muted_) {
-      env_.network.SendUrgent(to, EncodeFrame(frame));
+    if (urgent) {
+      env_.network.SendUrgent(to, Encode(message));
     } else {
-      Transmit(to, EncodeFrame(frame));
+      env_.network.Send(to, Encode(message));
     }
   }
 }
 
 void PeerLink::Send(NodeId to, v1::PeerMessage message) {
-  const PeerFrame own = NewFrame();
-  message.set_cluster_id(std::string(own.cluster_id));
-  message.set_store_id(own.store.value());
-  message.set_declines_leadership(own.declines_leadership);
-  message.set_newest_version(own.newest_version);
-  if (handler_.holds_version() && (message.has_hello() || message.has_hello_reply())) {
-    message.set_newest_version(handler_.newest_version());
-  }
-  Transmit(to, message.SerializeAsString());
+  if (!muted_) env_.network.Send(to, Encode(message));
 }
 
 Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration timeout) {
@@ -160,10 +148,15 @@ Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration ti
   Completion<CallResult> completion = call.completion;
   calls_.Insert(id, std::move(call));
 
-  PeerFrame frame = NewFrame();
-  request.id = id;
-  frame.request = std::move(request);
-  Transmit(to, EncodeFrame(frame));
+  v1::PeerMessage message;
+  v1::RpcRequest& sent = *message.mutable_request();
+  sent.set_id(id);
+  sent.set_group(request.group.value());
+  sent.set_body(std::move(request.body));
+  sent.set_pass_on(request.pass_on);
+  sent.set_node(request.node.value());
+  sent.set_term(request.term.value());
+  Send(to, std::move(message));
   return completion;
 }
 
@@ -177,9 +170,15 @@ void PeerLink::FinishCall(uint64_t id, CallResult&& result) {
 }
 
 void PeerLink::Respond(NodeId to, RpcResponse response) {
-  PeerFrame frame = NewFrame();
-  frame.response = std::move(response);
-  Transmit(to, EncodeFrame(frame));
+  v1::PeerMessage message;
+  v1::RpcResponse& sent = *message.mutable_response();
+  sent.set_id(response.id);
+  if (!response.status.ok()) {
+    sent.set_code(static_cast<int32_t>(response.status.code()));
+    sent.set_message(std::string(response.status.message()));
+  }
+  sent.set_body(std::move(response.body));
+  Send(to, std::move(message));
 }
 
 }  // namespace graphdb::cluster

@@ -25,12 +25,26 @@
 #include "core/base/ids.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/peer/identity.h"
-#include "core/cluster/peer/peer_frame.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "proto/peer.pb.h"
 
 namespace graphdb::cluster {
+
+struct RpcRequest {
+  uint64_t id = 0;
+  ShardId group = {};
+  std::string body = {};
+  bool pass_on = false;  // to the group's leader, or to `node` where it is for a node itself
+  NodeId node = NodeId(0);
+  Term term = {};  // of the sender's replica of `group`; 0: not stated
+};
+
+struct RpcResponse {
+  uint64_t id = 0;
+  absl::Status status = {};  // of handing the request on; OK where `body` answers
+  std::string body = {};
+};
 
 // The answer to a call; kUnavailable where none came in time.
 using CallResult = absl::StatusOr<RpcResponse>;
@@ -100,12 +114,10 @@ class PeerLink {
   };
 
   bool IsOurs(absl::string_view cluster_id) const;
-  void OnRareMessage(NodeId from, absl::string_view bytes);
-  void OnFrame(NodeId from, PeerFrame&& frame);
-  // With what this node says of itself in every message.
-  PeerFrame NewFrame() const;
-  void SendRaft(NodeId to, const std::vector<std::string>& messages, bool urgent);
-  void Transmit(NodeId to, std::string bytes);
+  void OnBody(NodeId from, v1::PeerMessage& message);
+  // Adds what this node says of itself in every message.
+  std::string Encode(v1::PeerMessage& message) const;
+  void SendRaft(NodeId to, std::vector<std::string>& messages, bool urgent);
   void FinishCall(uint64_t id, CallResult&& result);
 
   env::Env& env_;
