@@ -11,7 +11,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/shard/cluster_version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "prod/client/grpc_transport.h"
@@ -281,11 +280,11 @@ TEST_F(SingleNodeTest, APortAcceptsAgainAfterItRanOutOfFiles) {
   const std::unique_ptr<TestCluster> cluster = StartOne();
   httplib::Client http("http://" + cluster->metrics_address(0));
   ASSERT_EQ(http.Get("/readyz")->status, 200);
-  // While its cluster version rises, a new node writes its identity file, and stops if it cannot.
-  const std::string newest = absl::StrCat("cluster to version ", shard::kNewestClusterVersion);
-  for (int polls = 0; cluster->log(0).find(newest) == std::string::npos; ++polls) {
-    ASSERT_LT(polls, 1200) << cluster->log(0);
-    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+  // A new node writes its identity file several times, and stops if it cannot.
+  const std::string identity = cluster->folder(0) + "/data/raft/identity";
+  for (std::filesystem::file_time_type seen; seen != std::filesystem::last_write_time(identity);) {
+    seen = std::filesystem::last_write_time(identity);
+    std::this_thread::sleep_for(std::chrono::seconds(1));
   }
   const pid_t pid = cluster->process(0)->pid();
   rlimit before{};

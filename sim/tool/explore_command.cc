@@ -122,7 +122,7 @@ class Explorer {
         campaign.seeds.push_back(i);
         continue;
       }
-      exploration_.Take(round[i], done->second.fresh);
+      exploration_.Take(done->second.fresh);
       Count(done->second);
     }
     if (Over() && trials_ >= out_.done().size()) return;

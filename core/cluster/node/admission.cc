@@ -35,6 +35,10 @@ void Admission::Greet() {
   const Instant now = env_.clock.Monotonic();
   if (!host_.LeadsMeta() || (all_known && now < greet_members_at_)) return;
   greet_members_at_ = now + kGreetMembersEvery;
+  GreetPeers();
+}
+
+void Admission::GreetPeers() {
   for (const NodeId node : OtherPeers(options_)) {
     v1::PeerMessage message;
     *message.mutable_hello()->mutable_identity() = ToProto(identity_, options_.bootstrap);

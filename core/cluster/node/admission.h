@@ -56,6 +56,8 @@ class Admission {
             AdmissionHost& host);
 
   void Start();
+  // It also does so regularly while it leads the meta group.
+  void GreetPeers();
   // `newest`: the cluster version that its program knows.
   void OnHelloReply(NodeId from, const v1::Identity& theirs, uint32_t newest);
 

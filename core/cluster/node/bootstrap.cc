@@ -1,5 +1,6 @@
 #include "core/cluster/node/bootstrap.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -12,6 +13,9 @@
 
 namespace graphdb::cluster {
 namespace {
+
+// Of the program, not of a cluster.
+constexpr uint32_t kQuickFoundingVersion = 11;
 
 std::string DrawClusterId(env::Env& env) {
   Random rng = env.random.Stream("cluster.id", 0);
@@ -134,9 +138,8 @@ void Bootstrap::AskPeers() {
   if (identity_.state != Identity::State::kAlone || saving_) return;
   // An empty cluster stops when it meets a restored node, which then founds the real one.
   if (Introduction().restored() && survey_.FindMember() == nullptr) cluster_exists_ = false;
-  const bool all_answered = answered_.size() + 1 == options_.peers.size();
   const bool asked_long_enough = kAskEvery * rounds_ >= kAskPeersFor && !AwaitsAnAnswer();
-  if (!cluster_exists_ && (all_answered || asked_long_enough)) {
+  if (!cluster_exists_ && (HaveAllAnswered() || asked_long_enough)) {
     DecideToFound();
     return;
   }
@@ -189,9 +192,9 @@ void Bootstrap::OnHello(NodeId from, const v1::PeerMessage& message) {
     v1::PeerMessage reply;
     *reply.mutable_hello_reply()->mutable_identity() = Introduction();
     link_.Send(from, std::move(reply));
-    OnReply(from, message.hello().identity());
+    OnReply(from, message.hello().identity(), message.newest_version());
   } else if (message.has_hello_reply()) {
-    OnReply(from, message.hello_reply().identity());
+    OnReply(from, message.hello_reply().identity(), message.newest_version());
   } else if (message.has_admit()) {
     OnAdmit(from, message.admit());
   } else if (message.has_refuse()) {
@@ -199,7 +202,7 @@ void Bootstrap::OnHello(NodeId from, const v1::PeerMessage& message) {
   }
 }
 
-void Bootstrap::OnReply(NodeId from, const v1::Identity& theirs) {
+void Bootstrap::OnReply(NodeId from, const v1::Identity& theirs, uint32_t newest) {
   if (identity_.state != Identity::State::kAlone) return;
   survey_.Record(from, theirs);
   // Two nodes that are both waiting cannot tell whose config is wrong. The founder's decides.
@@ -219,8 +222,13 @@ void Bootstrap::OnReply(NodeId from, const v1::Identity& theirs) {
     if (!prevails) StopAsSecondFounder(theirs);
     return;
   }
-  answered_.insert(from);
+  answered_[from] = shard::VersionOf(newest);
+  if (FoundsQuickly() && started_ && !saving_ && !cluster_exists_ && HaveAllAnswered())
+    DecideToFound();
 }
+
+// The simulator runs this program as earlier releases, too.
+bool Bootstrap::FoundsQuickly() const { return options_.newest_version >= kQuickFoundingVersion; }
 
 void Bootstrap::StopAsSecondFounder(const v1::Identity& theirs) {
   std::string advice =
@@ -293,6 +301,11 @@ void Bootstrap::OnRefuse(const v1::Refuse& refuse) {
 }
 
 void Bootstrap::DecideToFound() {
+  if (FoundsQuickly()) {
+    uint32_t version = HaveAllAnswered() ? options_.newest_version : shard::kFirstClusterVersion;
+    for (const auto& [peer, newest] : answered_) version = std::min(version, newest);
+    founding_version_ = version;
+  }
   identity_.state = Identity::State::kFounding;
   identity_.cluster_id = DrawClusterId(env_);
   env_.log.Log(env::LogLevel::kInfo, "bootstrap",

@@ -23,8 +23,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <map>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "core/cluster/api/client_call.h"
@@ -75,6 +75,9 @@ class Bootstrap {
 
   void Start();
   void OnHello(NodeId from, const v1::PeerMessage& message);
+  // Set if this process has decided to found a cluster quickly: the newest version that all nodes
+  // have said they know, or the first one if a node has not answered.
+  std::optional<uint32_t> founding_version() const { return founding_version_; }
   void Founded();  // the first state is durable
   // Wraps `reply` so that a cluster status says why this node belongs to no cluster, and shows
   // the peers that answer Hello as forming.
@@ -89,7 +92,9 @@ class Bootstrap {
   void LogWait();
   void ExplainWait(v1::ClusterStatus* status);
   void StopAsSecondFounder(const v1::Identity& theirs);
-  void OnReply(NodeId from, const v1::Identity& theirs);
+  void OnReply(NodeId from, const v1::Identity& theirs, uint32_t newest);
+  bool FoundsQuickly() const;
+  bool HaveAllAnswered() const { return answered_.size() + 1 == options_.peers.size(); }
   void OnAdmit(NodeId from, const v1::Admit& admit);
   void OnRefuse(const v1::Refuse& refuse);
   void DecideToFound();
@@ -104,7 +109,8 @@ class Bootstrap {
   PeerSurvey survey_;
   std::optional<bool> restored_;  // Read at first use, because a Hello can arrive before Start.
   std::string logged_wait_;
-  std::set<NodeId> answered_;
+  std::map<NodeId, uint32_t> answered_;  // with the newest versions that they know
+  std::optional<uint32_t> founding_version_;
   int rounds_ = 0;
   bool cluster_exists_ = false;  // some peer belongs to one: wait to be admitted
   bool saving_ = false;

@@ -153,6 +153,29 @@ TEST_F(TwoFoundersTest, TwoEmptyOnesStop) {
   EXPECT_THAT(Halt(), testing::HasSubstr("only one node founds the cluster"));
 }
 
+class FounderTest : public BootstrapTest {
+ protected:
+  FounderTest() { options_.bootstrap = true; }
+  void Answer(uint32_t node, uint32_t newest) {
+    v1::PeerMessage message;
+    *message.mutable_hello_reply()->mutable_identity() = ToProto(identity_, /*bootstrap=*/false);
+    message.set_newest_version(newest);
+    bootstrap_.OnHello(NodeId(node), message);
+  }
+};
+
+TEST_F(FounderTest, FoundsAtTheNewestVersionThatAllNodesKnow) {
+  Answer(0, 9);
+  EXPECT_EQ(bootstrap_.founding_version(), std::nullopt);
+  Answer(2, shard::kNewestClusterVersion + 1);
+  EXPECT_EQ(bootstrap_.founding_version(), 9u);
+}
+
+TEST_F(FounderTest, FoundsAtNoVersionBeyondItsOwn) {
+  for (const uint32_t node : {0u, 2u}) Answer(node, shard::kNewestClusterVersion + 1);
+  EXPECT_EQ(bootstrap_.founding_version(), shard::kNewestClusterVersion);
+}
+
 TEST_F(BootstrapTest, AWaitingNodeDoesNotStopForAnotherWaitingNodesConfig) {
   v1::PeerMessage message;
   message.mutable_hello()->mutable_identity()->set_num_shards(5);

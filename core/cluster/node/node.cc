@@ -24,6 +24,7 @@
 #include "core/cluster/node/client_gate.h"
 #include "core/cluster/node/drain.h"
 #include "core/cluster/node/first_state.h"
+#include "core/cluster/node/founder.h"
 #include "core/cluster/node/handover.h"
 #include "core/cluster/node/start_checks.h"
 #include "core/cluster/node/stored_users.h"
@@ -184,6 +185,10 @@ class Node::Impl final : public PeerHandler,
   Steward steward_{options_, env_, link_, router_, roster_, groups_, outages_};
   ReplicaKeeper keeper_{env_, router_, roster_, groups_};
   Membership membership_{options_, env_, router_};
+  const std::function<void(GroupHost&)> advance_members_ = [this](GroupHost& group) {
+    if (!drainer_.started() && !group.muted()) membership_.Advance(group, Meta(), IsFit());
+  };
+  Founder founder_{env_, groups_, admission_, keeper_, advance_members_};
   Upgrade upgrade_{options_, env_};
   Fitness fitness_{env_};
   DiskWatch disk_{options_, env_};
@@ -270,9 +275,8 @@ void Node::Impl::OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered) {
   if (!recovered.ok()) return scrubber_.HaltForLog(recovered.status());
   recovered_ = *std::move(recovered);
   if (!recovered_.groups.empty() && identity_.state == Identity::State::kAlone) {
-    env_.process.Halt(absl::FailedPreconditionError(
+    return env_.process.Halt(absl::FailedPreconditionError(
         "the log holds groups, the identity belongs to no cluster: not this node's folder"));
-    return;
   }
   if (identity_.state == Identity::State::kMember) {
     const absl::Status whole = CheckLogAgainstEngine(options_, recovered_, env_.kv);
@@ -324,6 +328,7 @@ void Node::Impl::StartGroups() {
   scrubber_.RestrictReplicas();
   keeper_.ResumeDeletions();
   admission_.Start();
+  if (const auto version = bootstrap_.founding_version()) founder_.Start(*version);
 }
 
 void Node::Impl::OnMeta() {
@@ -349,9 +354,7 @@ void Node::Impl::SlowTick() {
   // Readiness follows the disk at once, so the check of writes must not wait for the next tick.
   if (disk_.low() != presence_.IsDiskLow(options_.self)) presence_.Tick(disk_.low());
   groups_.SetTakesData(!disk_.at_reserve(), disk_.low() && LacksRoom(admin_.context(), presence_));
-  groups_.Maintain([this](GroupHost& group) {
-    if (!drainer_.started() && !group.muted()) membership_.Advance(group, Meta(), IsFit());
-  });
+  groups_.Maintain(advance_members_);
   scrubber_.Tick();
   if (groups_.meta_host() == nullptr) return;
   // A node that waits to be admitted is silent between its greetings.

@@ -237,6 +237,14 @@ absl::Status GroupHost::TransferLeader(ReplicaId target) {
   return status;
 }
 
+bool GroupHost::Campaign() {
+  if (!running() || pumping_) return false;
+  raft_->Tick(env_.clock.Monotonic());
+  const bool begun = raft_->Campaign();
+  Pump();
+  return begun;
+}
+
 absl::Status GroupHost::ForceAlone(Term term, std::string command) {
   if (!running() || pumping_) return absl::FailedPreconditionError("the replica is not running");
   if (loading_) return absl::UnavailableError("the replica is loading table files; try again");

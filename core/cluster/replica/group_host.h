@@ -97,6 +97,8 @@ class GroupHost {
   std::optional<LogIndex> ReadIndexWith(const raft::Witness& witness);
   absl::Status ProposeConfig(const raft::Config& target);
   absl::Status TransferLeader(ReplicaId target);
+  // Begins an election now. False if the replica may not.
+  bool Campaign();
   // As raft::Group::ForceAlone.
   absl::Status ForceAlone(Term term, std::string command);
 

@@ -40,6 +40,8 @@ class MetaHost final : public StateMachine {
   void Propose(v1::MetaCommand command);
   void ProposeMember(NodeId node, StoreId store);
   void ProposeVersion(uint32_t version);
+  // Before the first election. Every node must know that version.
+  void FoundAtLeastAt(uint32_t version) { founding_version_ = version; }
 
   // Empty cluster_id before founding.
   const v1::MetaStateView& view() const { return view_; }
@@ -76,6 +78,7 @@ class MetaHost final : public StateMachine {
   const Identity& identity_;
   GroupHost& group_;
   const std::function<void()> on_view_;
+  uint32_t founding_version_ = 0;
   shard::MetaStateMachine machine_;
   shard::MetaLeader leader_;
   shard::MetaApplyResult result_;

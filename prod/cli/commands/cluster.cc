@@ -20,7 +20,7 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr auto kPollEvery = std::chrono::milliseconds(200);
+constexpr auto kPollEvery = std::chrono::milliseconds(100);
 // While waiting for health, one unresponsive node must not use up the whole timeout.
 constexpr Duration kPollTimeout = Duration::Seconds(2);
 
