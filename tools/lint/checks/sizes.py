@@ -1,16 +1,20 @@
-"""Sizes: files, functions and lines stay as short as the house style says."""
+"""Sizes: files, classes, functions and lines stay as short as the house style says."""
 
+import collections
+import posixpath
 import re
 
 from tree import Finding
 
 _FILE_GUIDE, _FILE_LIMIT, _TEST_LIMIT = 600, 1000, 1000
 _FUNCTION_LIMIT = 70
+_CLASS_LIMIT = 1000
 _COLUMNS = 100
 _NOT_FUNCTION = re.compile(
     r"\s*(?:inline )?(?:namespace|class|struct|union|enum|extern|template|using|typedef|const\w* "
     r"|static const\w* |public:|private:|protected:|//|#|\*|\})")
-# One line each, `path function lines`: may only shrink.
+# One line each, `path name lines`: may only shrink.
+_ALLOWED_CLASSES = "tools/lint/long_classes.txt"
 _ALLOWED = "tools/lint/long_functions.txt"
 
 
@@ -31,10 +35,10 @@ def _name(line):
     return match.group(1) if match else line.strip()[:40]
 
 
-def _allow_list(tree):
-    if not tree.exists(_ALLOWED):
+def _allow_list(tree, path):
+    if not tree.exists(path):
         return {}
-    rows = [line.split() for line in tree.lines(_ALLOWED)
+    rows = [line.split() for line in tree.lines(path)
             if line.strip() and not line.startswith("#")]
     return {(row[0], row[1]): int(row[2]) for row in rows}
 
@@ -53,8 +57,43 @@ def _check_functions(tree, path, allow_list):
                               f"{name} has {length} lines, the limit is {_FUNCTION_LIMIT}")
 
 
+def _class_parts(lines):
+    """Yields (class, line, length, is its declaration) for the parts of classes in a file."""
+    name, start, declares = None, 0, False
+    for number, line in enumerate(lines, 1):
+        declared = re.match(r"(?:class|struct) (?:\[\[\w+\]\] )?([\w:]+)[^;]*$", line)
+        member = re.match(r"(?:[^\s/#].*?[ &*])?([A-Z][\w:]*)::~?\w+\(", line)
+        if name is None and (declared or member):
+            name, start, declares = (declared or member)[1], number, bool(declared)
+        one_line = number == start and line.endswith(("}", "};", ";"))
+        if name is not None and (one_line or line in ("}", "};") or line.endswith(") {}")
+                                 and not declares):
+            yield name, start, number - start + 1, declares
+            name = None
+
+
+def _check_classes(tree):
+    """A class counts with its methods in all files of its folder."""
+    sizes, places = collections.Counter(), {}
+    for path in tree.sources():
+        if path.endswith("_test.cc"):
+            continue
+        for name, line, length, declares in _class_parts(tree.lines(path)):
+            key = (posixpath.dirname(path), name)
+            sizes[key] += length
+            if declares:
+                places[key] = (path, line)
+    allow_list = _allow_list(tree, _ALLOWED_CLASSES)
+    for (folder, name), (path, line) in sorted(places.items()):
+        size = sizes[folder, name]
+        if size > max(_CLASS_LIMIT, allow_list.get((path, name), 0)):
+            yield Finding(path, line, "class",
+                          f"{name} has {size} lines, the limit is {_CLASS_LIMIT}")
+
+
 def check(tree):
-    allow_list = _allow_list(tree)
+    yield from _check_classes(tree)
+    allow_list = _allow_list(tree, _ALLOWED)
     for path in tree.sources():
         count = len(tree.lines(path)) - 1
         limit = _TEST_LIMIT if path.endswith("_test.cc") else _FILE_LIMIT
