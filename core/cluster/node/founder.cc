@@ -1,5 +1,6 @@
 #include "core/cluster/node/founder.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "core/base/cover.h"
@@ -11,6 +12,8 @@ namespace {
 constexpr Duration kFoundingStep = Duration::Milliseconds(10);
 // Nodes that are started later than this join at the regular pace.
 constexpr Duration kFoundingTime = Duration::Seconds(3);
+// By then a config has been reported to the meta group, and a heartbeat has told of its commit.
+constexpr Duration kConfigKnownAfter = Duration::Milliseconds(220);
 
 }  // namespace
 
@@ -30,8 +33,21 @@ bool Founder::HasReachedVersion(ShardId group) const {
   return stored.has_value() && stored->cluster_version() >= groups_.meta().cluster_version();
 }
 
+// Until then a new voter would ignore a transfer of leadership, which holds up the group's writes.
+bool Founder::VotersKnowConfig(const GroupHost& host) {
+  const raft::Config& config = host.raft()->config();
+  if (config.voters.size() == 1) return true;
+  const Instant now = env_.clock.Monotonic();
+  auto& [epoch, since] = configs_[host.group()];
+  if (std::exchange(epoch, config.epoch) != config.epoch) since = now;
+  return now - since >= kConfigKnownAfter;
+}
+
 void Founder::Tick() {
-  if (groups_.meta().formed() || env_.clock.Monotonic() >= until_) return;
+  const Instant now = env_.clock.Monotonic();
+  // Only the transfers to the preferred leaders remain.
+  if (groups_.meta().formed()) until_ = std::min(until_, now + kConfigKnownAfter);
+  if (now >= until_) return;
   env_.scheduler.After(kFoundingStep, "founder.tick", [this] { Tick(); });
   std::vector<ShardId> running;
   groups_.VisitHosts([&running](const GroupHost& host) {
@@ -49,7 +65,8 @@ void Founder::Tick() {
   // A shard takes one step for each version, which is quickest while it has one replica.
   for (const ShardId group : running) {
     GroupHost* const host = groups_.Find(group);
-    if (host != nullptr && host->is_leader() && HasReachedVersion(group)) advance_(*host);
+    if (host == nullptr || !host->is_leader()) continue;
+    if (HasReachedVersion(group) && VotersKnowConfig(*host)) advance_(*host);
   }
   if (groups_.HasMajorityOfPeers()) keeper_.Tick();
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -33,6 +34,7 @@ class Founder {
  private:
   void Tick();
   bool HasReachedVersion(ShardId group) const;
+  bool VotersKnowConfig(const GroupHost& host);
 
   env::Env& env_;
   GroupTable& groups_;
@@ -41,6 +43,7 @@ class Founder {
   const std::function<void(GroupHost&)> advance_;
   Instant until_;
   std::set<ShardId> campaigned_;
+  std::map<ShardId, std::pair<LogIndex, Instant>> configs_;  // the newest epoch, and since when
   bool greeted_ = false;
 };
 
