@@ -39,7 +39,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using graphdb::snapshot::SnapshotReader;
   const absl::string_view bytes(reinterpret_cast<const char*>(data), size);
   graphdb::migrate::Rewriter sink;
-  snapshot::SnapshotReader reader(&sink);
+  SnapshotReader reader(&sink);
   // In two pieces: where lines are cut must not matter.
   absl::Status fed = reader.Feed(bytes.substr(0, size / 2));
   if (fed.ok()) fed = reader.Feed(bytes.substr(size / 2));
