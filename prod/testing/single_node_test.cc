@@ -281,7 +281,7 @@ TEST_F(SingleNodeTest, APortAcceptsAgainAfterItRanOutOfFiles) {
   httplib::Client http("http://" + cluster->metrics_address(0));
   ASSERT_EQ(http.Get("/readyz")->status, 200);
   // A new node writes its identity file several times, and stops if it cannot.
-  const std::string identity = cluster->folder(0) + "/data/raft/identity";
+  const std::string identity = cluster->folder(0) + "/data/raft/log/identity";
   for (std::filesystem::file_time_type seen; seen != std::filesystem::last_write_time(identity);) {
     seen = std::filesystem::last_write_time(identity);
     std::this_thread::sleep_for(std::chrono::seconds(1));
