@@ -232,7 +232,7 @@ control::JobResult WriteDelta(control::JobRef job, snapshot::SnapshotHeader head
   header.delta = true;
   GRAPHDB_CO_ASSIGN_OR_RETURN(Backlog backlog, Plan(request, replies, &header));
   FileStream file(job, header);
-  for (uint16_t shard = 0; shard < header.shards; ++shard) {
+  for (uint16_t shard = 0; shard < job->context.options.num_shards; ++shard) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyShard(job, ShardId(shard), header, &backlog, &file));
   }
   co_return file.Finish();

@@ -77,7 +77,7 @@ absl::Status TransactionView::TakeKnown(std::vector<std::string>* keys, KeyValue
     if (known == nullptr) {
       missing.push_back(std::move(key));
     } else if (known->has_value()) {
-      (*found)[std::move(key)] = **known;
+      (*found)[key] = **known;
     }
   }
   *keys = std::move(missing);
