@@ -8,19 +8,19 @@ import collections
 
 # In seconds. A target counts towards the longest folder that contains it.
 _BUDGETS = {
-    "": 10,
-    "core": 200,
-    "prod": 150,
-    "prod/testing": 400,
-    "prod/testing/compat": 450,
-    "prod/testing/drivers": 550,
-    "prod/testing/loading": 150,
-    "prod/testing/operations": 800,
-    "scenarios": 450,
-    "sim": 700,
-    "tools": 450,
+    "": 30,
+    "core": 280,
+    "prod": 110,
+    "prod/testing": 280,
+    "prod/testing/compat": 260,
+    "prod/testing/drivers": 510,
+    "prod/testing/loading": 120,
+    "prod/testing/operations": 740,
+    "scenarios": 600,
+    "sim": 870,
+    "tools": 580,
     "tools/demo.d": 350,
-    "tools/lint": 150,
+    "tools/lint": 370,
 }
 # For all tests of tools/test --quick together.
 _QUICK_BUDGET = 450
