@@ -82,7 +82,7 @@ absl::Status InputFile::Fill(size_t bytes_min) {
 absl::StatusOr<absl::string_view> InputFile::Next() {
   if (!started_) {
     GRAPHDB_RETURN_IF_ERROR(Fill(Decompressor::kSignatureBytes));
-    if (decompresses_) decompressor_ = Decompressor::For(pending_);
+    decompressor_ = Decompressor::For(pending_);
     started_ = true;
   }
   if (decompressor_ == nullptr) {
@@ -98,11 +98,6 @@ absl::StatusOr<absl::string_view> InputFile::Next() {
     GRAPHDB_RETURN_IF_ERROR(decompressor_->Finish());
     return absl::string_view();
   }
-}
-
-std::optional<double> InputFile::fraction() const {
-  if (!size_.has_value() || *size_ == 0) return std::nullopt;
-  return static_cast<double>(position_) / static_cast<double>(*size_);
 }
 
 absl::Status InputFile::Rewind() {

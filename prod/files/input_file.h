@@ -35,8 +35,6 @@ class InputFile {
   InputFile& operator=(const InputFile&) = delete;
   ~InputFile();
 
-  // Before the first Next, for a file that may begin like a compressed one by chance.
-  void KeepCompressed() { decompresses_ = false; }
   // Returns the next decompressed bytes, which stay valid until the next call; none at the end.
   absl::StatusOr<absl::string_view> Next();
   // Starts again at the first byte. kFailedPrecondition unless rewindable().
@@ -49,8 +47,6 @@ class InputFile {
   // For progress reports. Both count bytes as they are stored; a pipe has no size.
   uint64_t position() const { return position_; }
   std::optional<uint64_t> size() const { return size_; }
-  // The part that has been read, from 0 to 1.
-  std::optional<double> fraction() const;
 
  private:
   InputFile(std::string name, int descriptor);
@@ -65,7 +61,6 @@ class InputFile {
   uint64_t origin_ = 0;  // standard input may have been read before
   uint64_t position_ = 0;
   bool started_ = false;
-  bool decompresses_ = true;
   std::string buffer_;
   absl::string_view pending_;                   // the part of `buffer_` that is not yet used
   std::unique_ptr<Decompressor> decompressor_;  // null for a plain file

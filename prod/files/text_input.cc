@@ -179,7 +179,8 @@ void TextInput::Rewind() {
 }
 
 std::optional<double> TextInput::fraction() const {
-  return file_ == nullptr ? std::nullopt : file_->fraction();
+  if (file_ == nullptr || file_->size().value_or(0) == 0) return std::nullopt;
+  return static_cast<double>(file_->position()) / static_cast<double>(*file_->size());
 }
 
 }  // namespace graphdb::prod

@@ -286,8 +286,8 @@ TEST_F(ConvertTest, EveryFormOfAGraphGivesTheSameFile) {
   for (const std::string& content :
        {"\xef\xbb\xbf" + json + "\n", absl::StrReplaceAll(json, {{"{", "{\r\n  "}, {":", " : "}}),
         std::string(reinterpret_cast<const char*>(wide.data()), 2 * wide.size()), Gzip(json),
-        padded, Encrypt(padded), std::string("GSNP\0\0\0\1\0", 9) + json,
-        std::string("GSNP\0\0\0\1\1", 9) + Encrypt(json),
+        Gzip(json) + "\n", Gzip(json) + std::string(512, '\0'), padded, Encrypt(padded),
+        std::string("GSNP\0\0\0\1\0", 9) + json, std::string("GSNP\0\0\0\1\1", 9) + Encrypt(json),
         Gzip(Tar({files[0], files[1], {"manifest.json", Manifest(files)}}))}) {
     EXPECT_EQ(Converted(Put("s.json", content)).file, expected) << content.substr(0, 20);
   }

@@ -79,9 +79,9 @@ absl::StatusOr<Key> ReadKeyFile(const std::string& path) {
   const auto refuse = [&path](absl::string_view why) {
     return absl::InvalidArgumentError(absl::StrCat(kKeyFileFlag, " ", path, ": ", why));
   };
-  absl::StatusOr<std::unique_ptr<Input>> file = OpenText(path);
+  absl::StatusOr<std::unique_ptr<Input>> file = OpenFile(path, Gzip::kNever);
   if (!file.ok()) return refuse(file.status().message());
-  const std::unique_ptr<Input> text = *std::move(file);
+  const std::unique_ptr<Input> text = AsUtf8(*std::move(file));
   const absl::string_view hex = absl::StripAsciiWhitespace(text->Peek(kKeyFileBytesMax));
   if (!text->status().ok()) return refuse(text->status().message());
   if (hex.size() != 2 * kKeyBytes || !std::all_of(hex.begin(), hex.end(), absl::ascii_isxdigit)) {

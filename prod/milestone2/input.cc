@@ -1,44 +1,72 @@
 #include "prod/milestone2/input.h"
 
-#include <unistd.h>
+#include <iconv.h>
+#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
-#include "core/base/status_macros.h"
-#include "prod/files/text_input.h"
 #include "prod/terminal/progress.h"
 
 namespace graphdb::milestone2 {
 namespace {
 
-// Returns a path that does not stand for standard input.
-absl::StatusOr<std::string> CheckReadable(const std::string& path) {
-  if (access(path.c_str(), R_OK) == 0) return path == "-" ? "./-" : path;
+absl::Status CannotOpen() {
   const absl::StatusCode code =
       errno == ENOENT ? absl::StatusCode::kNotFound : absl::StatusCode::kFailedPrecondition;
   return absl::Status(code, absl::StrCat("cannot open the file: ", std::strerror(errno)));
 }
 
-absl::Status WithoutPath(const absl::Status& status, const std::string& path) {
-  return {status.code(), absl::StripPrefix(status.message(), path + ": ")};
+// Returns a function that takes the offset in the file up to which it has been read.
+auto ShowProgress(const std::string& path) {
+  std::error_code error;
+  const uintmax_t size = std::max<uintmax_t>(std::filesystem::file_size(path, error), 1);
+  return [size, line = std::make_shared<terminal::Progress>("Reading", "bytes")](off_t offset) {
+    line->Update(static_cast<uint64_t>(offset),
+                 static_cast<double>(offset) / static_cast<double>(size));
+  };
 }
 
-template <typename File>
-std::unique_ptr<Input> InputOf(std::unique_ptr<File> opened) {
-  auto progress = std::make_unique<terminal::Progress>("Reading", "bytes");
-  return std::make_unique<Input>([file = std::move(opened), line = std::move(progress),
-                                  read = uint64_t{0}]() mutable -> absl::StatusOr<std::string> {
-    const absl::StatusOr<absl::string_view> bytes = file->Next();
-    if (!bytes.ok()) return WithoutPath(bytes.status(), file->name());
-    read += bytes->size();
-    if (const std::optional<double> done = file->fraction()) line->Update(read, *done);
-    return std::string(*bytes);
+absl::StatusOr<std::unique_ptr<Input>> OpenGzip(const std::string& path) {
+  gzFile opened = gzopen(path.c_str(), "rbe");
+  if (opened == nullptr) return CannotOpen();
+  const std::shared_ptr<gzFile_s> file(opened, gzclose);
+  const auto progress = ShowProgress(path);
+  return std::make_unique<Input>([file, progress]() -> absl::StatusOr<std::string> {
+    std::string bytes(Input::kBufferBytes, '\0');
+    const int count = gzread(file.get(), bytes.data(), Input::kBufferBytes);
+    int error = Z_OK;
+    gzerror(file.get(), &error);
+    if (count < 0 || (count == 0 && error != Z_OK)) {
+      return absl::DataLossError("the gzip stream is damaged or truncated");
+    }
+    progress(gzoffset(file.get()));
+    bytes.resize(static_cast<size_t>(count));
+    return bytes;
   });
+}
+
+absl::StatusOr<std::string> NextUtf8(Input& text, iconv_t converter) {
+  std::string units(text.Peek(Input::kBufferBytes / 2));
+  if (!text.status().ok()) return text.status();
+  std::string utf8(2 * units.size(), '\0');
+  char* in = units.data();
+  char* out = utf8.data();
+  size_t in_left = units.size();
+  size_t out_left = utf8.size();
+  // It stops before a character that is invalid or cut off; the next call starts there.
+  iconv(converter, &in, &in_left, &out, &out_left);
+  if (in_left != 0 && in_left == units.size()) {
+    return absl::DataLossError("the file starts as UTF-16 text but is not valid UTF-16");
+  }
+  text.Take(units.size() - in_left);
+  utf8.resize(utf8.size() - out_left);
+  return utf8;
 }
 
 }  // namespace
@@ -74,16 +102,35 @@ Input::int_type Input::underflow() {
 }
 
 absl::StatusOr<std::unique_ptr<Input>> OpenFile(const std::string& path, Gzip gzip) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string name, CheckReadable(path));
-  absl::StatusOr<std::unique_ptr<prod::InputFile>> file = prod::InputFile::Open(name);
-  if (!file.ok()) return WithoutPath(file.status(), name);
-  if (gzip == Gzip::kNever) (*file)->KeepCompressed();
-  return InputOf(*std::move(file));
+  FILE* const opened = std::fopen(path.c_str(), "rbe");
+  if (opened == nullptr) return CannotOpen();
+  const std::shared_ptr<FILE> file(opened, std::fclose);
+  const auto progress = ShowProgress(path);
+  auto input = std::make_unique<Input>([file, progress]() -> absl::StatusOr<std::string> {
+    std::string bytes(Input::kBufferBytes, '\0');
+    bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file.get()));
+    if (std::ferror(file.get()) != 0) {
+      return absl::UnavailableError(absl::StrCat("cannot read the file: ", std::strerror(errno)));
+    }
+    progress(ftello(file.get()));
+    return bytes;
+  });
+  if (gzip == Gzip::kDetect && input->Peek(3) == "\x1f\x8b\x08") return OpenGzip(path);
+  return input;
 }
 
-absl::StatusOr<std::unique_ptr<Input>> OpenText(const std::string& path) {
-  GRAPHDB_ASSIGN_OR_RETURN(std::string name, CheckReadable(path));
-  return InputOf(std::make_unique<prod::TextInput>(std::move(name), "", prod::TextInput::kOnce));
+std::unique_ptr<Input> AsUtf8(std::unique_ptr<Input> text) {
+  if (text->Peek(3) == "\xef\xbb\xbf") text->Take(3);
+  if (text->Peek(2) != "\xff\xfe" && text->Peek(2) != "\xfe\xff") return text;
+  iconv_t opened = iconv_open("UTF-8", "UTF-16");
+  if (reinterpret_cast<intptr_t>(opened) == -1) {
+    return std::make_unique<Input>([]() -> absl::StatusOr<std::string> {
+      return absl::FailedPreconditionError("this system cannot read UTF-16; save it as UTF-8");
+    });
+  }
+  const std::shared_ptr<void> converter(opened, iconv_close);
+  return std::make_unique<Input>(
+      [text = std::move(text), converter] { return NextUtf8(*text, converter.get()); });
 }
 
 }  // namespace graphdb::milestone2

@@ -1,4 +1,5 @@
-// Input: a buffered stream of bytes with look-ahead over the readers of prod/files.
+// Input: a buffered stream of bytes with look-ahead, and the streams that read a file,
+// a gzip file and UTF-16 text.
 //
 // Invariants:
 //   1. A read error looks like the end of the stream and stays in status(), so a parser
@@ -22,7 +23,7 @@ namespace graphdb::milestone2 {
 class Input : public std::streambuf {
  public:
   static constexpr size_t kBufferBytes = 64 << 10;
-  // Returns the next bytes; none only at the end.
+  // Returns the next bytes, about kBufferBytes at most; none only at the end.
   using Source = absl::AnyInvocable<absl::StatusOr<std::string>()>;
 
   explicit Input(Source source) : source_(std::move(source)) {}
@@ -50,7 +51,7 @@ enum class Gzip { kNever, kDetect };
 // A terminal shows the progress of reading until the stream is destroyed.
 absl::StatusOr<std::unique_ptr<Input>> OpenFile(const std::string& path, Gzip gzip);
 
-// Likewise, and it is decoded as prod::TextInput does.
-absl::StatusOr<std::unique_ptr<Input>> OpenText(const std::string& path);
+// Returns the text as UTF-8 without a byte order mark. UTF-16 is recognized by its mark.
+std::unique_ptr<Input> AsUtf8(std::unique_ptr<Input> text);
 
 }  // namespace graphdb::milestone2

@@ -60,22 +60,17 @@ absl::Status MmapNotSupported() {
 }
 
 absl::StatusOr<Form> FormOf(const std::string& file) {
-  GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<Input> input, OpenFile(file, Gzip::kNever));
-  absl::string_view head = input->Peek(kHeadBytes);
+  GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<Input> input, OpenFile(file, Gzip::kDetect));
+  const absl::string_view head = input->Peek(kHeadBytes);
+  if (head.empty()) GRAPHDB_RETURN_IF_ERROR(input->status());
+  if (absl::StartsWith(head, "GSNP")) return Form::kGsnp;
+  if (absl::StartsWith(head, "GMNP")) return Form::kMmap;
   // Only GraphDB writes zstd: a data frame or a skippable frame.
   if (absl::StartsWith(head, "\x28\xb5\x2f\xfd") || absl::StartsWith(head, "\x50\x2a\x4d\x18")) {
     return Form::kGraphDb;
   }
-  if (absl::StartsWith(head, "\x1f\x8b\x08")) {
-    GRAPHDB_ASSIGN_OR_RETURN(input, OpenFile(file, Gzip::kDetect));
-    head = input->Peek(kHeadBytes);
-  }
-  if (head.empty()) GRAPHDB_RETURN_IF_ERROR(input->status());
-  if (absl::StartsWith(head, "GSNP")) return Form::kGsnp;
-  if (absl::StartsWith(head, "GMNP")) return Form::kMmap;
   const bool tar = absl::StartsWith(absl::ClippedSubstr(head, kTarMagicOffset), "ustar");
-  GRAPHDB_ASSIGN_OR_RETURN(input, OpenText(file));
-  const Form text = FormOfText(input->Peek(kHeadBytes));
+  const Form text = FormOfText(AsUtf8(std::move(input))->Peek(kHeadBytes));
   return tar && text == Form::kUnknown ? Form::kArchive : text;
 }
 
@@ -84,7 +79,7 @@ absl::StatusOr<std::unique_ptr<Input>> OpenSnapshotJson(const std::string& file,
   GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<Input> input, OpenFile(file, Gzip::kDetect));
   switch (form) {
     case Form::kJson:
-      return OpenText(file);
+      return AsUtf8(std::move(input));
     case Form::kGsnp:
       return OpenGsnp(std::move(input), key);
     case Form::kMmap:
