@@ -53,8 +53,8 @@ class ServingTest(ClusterTest):
 
         # The node soon leads the shard again. A plain plan keeps the read cache from answering.
         def has_stopped():
-            result = cluster.attempt("query", "--format=csv", at=everyone,
-                                     stdin="/*+ plain */ MATCH (n:Thing) RETURN count(n.value)")
+            query = "/*+ plain */ MATCH (n:Thing) RETURN count(n.value)"
+            result = cluster.attempt("query", "--format=csv", query, at=everyone)
             self.assertEqual(result.stdout.split()[-1:], ["3000"], result.stderr)
             return not node.running()
         eventually("the node meets the damage", has_stopped)
