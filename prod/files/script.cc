@@ -105,7 +105,8 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
   }
   std::vector<ScriptStatement> statements;
   size_t begin = kNone;
-  size_t end = 0;  // of the last token
+  size_t end = 0;       // of the last token
+  size_t hint = kNone;  // a comment before the statement that is meant for the planner
   for (size_t at = 0; at <= text.size();) {
     if (at == text.size() || text[at] == ';') {
       if (begin != kNone) {
@@ -113,12 +114,13 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
         statements.back().text = std::string(text.substr(begin, end - begin));
         statements.back().terminated = at < text.size();
       }
-      begin = kNone;
+      begin = hint = kNone;
       ++at;
       continue;
     }
     const size_t space = SpaceLength(text.substr(at));
     if (space == kNone) return positions.Error(at, "this comment is not closed; add */");
+    if (begin == kNone && absl::StartsWith(text.substr(at), "/*+")) hint = at;
     at += space;
     if (space > 0) continue;
     if (begin == kNone && text[at] == ':') {
@@ -132,11 +134,12 @@ absl::StatusOr<std::vector<ScriptStatement>> SplitScript(absl::string_view text,
       statements.back().text =
           std::string(absl::StripSuffix(absl::StripTrailingAsciiWhitespace(line), ";"));
       at += line.size();
+      hint = kNone;
       continue;
     }
     const size_t token = TokenLength(text.substr(at));
     if (token == kNone) return positions.Error(at, "this quotation mark is not closed");
-    begin = std::min(begin, at);
+    begin = std::min({begin, hint, at});
     end = at += token;
   }
   return statements;

@@ -35,6 +35,11 @@ TEST(ScriptTest, OnlySemicolonsOutsideQuotesAndCommentsSeparate) {
   EXPECT_THAT(Split(" ;\n"), ElementsAre());
 }
 
+TEST(ScriptTest, AHintStaysWithItsStatement) {
+  EXPECT_THAT(Split("// a\n/*+ plain */ A; /*+ plain */;\nB; /*+ plain */"),
+              ElementsAre("2 /*+ plain */ A", "3 B"));
+}
+
 TEST(ScriptTest, MistakesInTheTextNameTheirPlace) {
   EXPECT_THAT(Split("A;\né 'x;"),
               ElementsAre("line 2, column 3: this quotation mark is not closed"));
