@@ -19,7 +19,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from prod.testing.launcher.cases import run_unit_tests  # noqa: E402
-from prod.testing.launcher.nodes import Cluster, Programs, eventually  # noqa: E402
+from prod.testing.launcher.nodes import Cluster, Programs, blocked_output, eventually  # noqa: E402
 from damage import make_wrapper  # noqa: E402
 
 NODES = 20_000
@@ -114,6 +114,15 @@ class DerivedFilesTest(unittest.TestCase):
         self.assertEqual(self.node.wait(), -signal.SIGBUS)
         self.assertRegex(self.node.log().splitlines()[-1],
                          r"^20\d\d-\d\d-\d\dT[\d:.]{12}Z error node1 server: .*SIGBUS.*data_dir")
+
+    def test_an_unreadable_block_ends_a_node_whose_standard_error_is_blocked(self):
+        self.start_with_items()
+        self.node.stop()
+        self.node.start(self.enterContext(blocked_output()))
+        self.cluster.wait_healthy(self.node)
+        os.truncate(self.block_file(), 0)
+        self.cluster.attempt("--timeout", 1, "query", SUM)
+        self.assertEqual(self.node.wait(), -signal.SIGBUS)
 
     def test_a_damaged_sorter_file_of_an_index_build(self):
         self.start_with_items()

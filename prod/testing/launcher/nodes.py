@@ -118,6 +118,22 @@ def free_address(host: str = "") -> str:
     raise Failure(f"no free port on {host}")
 
 
+@contextlib.contextmanager
+def blocked_output() -> Iterator[int]:
+    """Yields the descriptor of a full pipe that nobody reads."""
+    reader, writer = os.pipe()
+    os.set_blocking(writer, False)
+    with contextlib.suppress(BlockingIOError):
+        while True:
+            os.write(writer, bytes(4096))
+    os.set_blocking(writer, True)
+    try:
+        yield writer
+    finally:
+        os.close(reader)
+        os.close(writer)
+
+
 class Node:
     """One server, which keeps its folders, config and log in FOLDER/NAME."""
 

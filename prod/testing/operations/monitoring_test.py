@@ -9,9 +9,9 @@ import signal
 import subprocess
 from pathlib import Path
 
-from cluster import ClusterTest, eventually, get, main
+from cluster import PROXY, ClusterTest, eventually, get, main
 from prod.testing.drivers import wire_client as wire
-from prod.testing.launcher.nodes import free_address
+from prod.testing.launcher.nodes import PATIENCE_SECONDS, blocked_output, free_address
 
 FILES = Path("prod/metrics/monitoring").resolve()
 
@@ -177,6 +177,15 @@ class SingleNodeTest(ClusterTest):
         reader.send_signal(signal.SIGSTOP)
         self.overflow_the_log(node)
         node.stop()
+
+    def test_a_blocked_standard_error_stops_neither_the_proxy_nor_its_shutdown(self):
+        node, address = self.start(), free_address()
+        proxy = self.spawn(PROXY, "--listen", address, "--primary", node.client,
+                           "--shadow", free_address(), stderr=self.enterContext(blocked_output()))
+        eventually("the proxy serves", lambda: self.nodes.attempt(
+            "--timeout", 3, "exec", "CREATE ()", at=address).returncode == 0)
+        proxy.terminate()
+        self.assertEqual(proxy.wait(PATIENCE_SECONDS), 0)
 
 
 if __name__ == "__main__":
