@@ -132,6 +132,7 @@ struct TxnConfig {
   uint64_t dedupe_retention_seconds = 600;
   uint64_t session_retention_seconds = uint64_t{24} * 3600;
   uint64_t expired_sessions_max = 100'000;
+  bool checks_statements = false;  // check_constraints is `statement`
 };
 
 struct ScrubConfig {

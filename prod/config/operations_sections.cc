@@ -54,6 +54,15 @@ void ReadScrub(const YamlSection& scrub, ScrubConfig* out) {
     scrub.AddValue("rate", "at least 64KiB (per second), or 0 for no limit");
 }
 
+void ReadCheckConstraints(const YamlSection& txn, TxnConfig* out) {
+  const YAML::Node* const node = txn.Find("check_constraints");
+  if (node == nullptr) return;
+  const std::string when = node->IsScalar() ? node->Scalar() : "";
+  out->checks_statements = when == "statement";
+  if (!out->checks_statements && when != "commit")
+    txn.AddValue("check_constraints", "commit or statement");
+}
+
 }  // namespace
 
 bool IsEndpoint(absl::string_view url) {
@@ -76,6 +85,7 @@ void ReadOperationsSections(const YamlSection& root, Config* config) {
   txn.Seconds("session_retention", kTxnRetentionSecondsMin, kRetentionSecondsMax,
               &config->txn.session_retention_seconds);
   txn.Integer("expired_sessions_max", 0, 100'000'000, &config->txn.expired_sessions_max);
+  ReadCheckConstraints(txn, &config->txn);
   ReadBackup(root.Section("backup"), &config->backup);
   ReadScrub(root.Section("scrub"), &config->scrub);
   root.Section("upgrade").Boolean("hold", &config->holds_upgrade);
@@ -89,6 +99,7 @@ std::string DescribeOperations(const Config& config) {
     absl::StrAppend(&out, "history   versions ", FormatSeconds(config.history.retention_seconds),
                     ", changes ", FormatSeconds(config.history.changes_retention_seconds), "\n");
   }
+  if (config.txn.checks_statements) out += "txn       uniqueness is checked after each statement\n";
   if (!config.backup.key_file.empty())
     absl::StrAppend(&out, "backup    encrypted with ", config.backup.key_file, "\n");
   if (!config.backup.s3_endpoint.empty())

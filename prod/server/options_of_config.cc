@@ -32,6 +32,7 @@ cluster::NodeOptions NodeOptionsOf(const config::Config& config) {
   options.tuning.dedupe_retention_periods = periods(config.txn.dedupe_retention_seconds);
   options.tuning.session_retention_periods = periods(config.txn.session_retention_seconds);
   options.tuning.expired_sessions_max = static_cast<uint32_t>(config.txn.expired_sessions_max);
+  options.checks_statements = config.txn.checks_statements;
   options.node_cache_bytes = config.resources.node_cache_bytes;
   options.memory_budget_bytes = config.resources.memory_budget_bytes;
   options.read_cache_bytes = config.resources.read_cache_bytes;

@@ -119,6 +119,7 @@ struct NodeOptions {
   uint64_t statement_memory_bytes = 512u << 20;        // query.statement_memory
   uint64_t statement_disk_bytes = uint64_t{1} << 40;   // query.statement_disk
   Duration slow_statement = Duration::Seconds(1);      // query.slow_threshold; 0: none is logged
+  bool checks_statements = false;                      // txn.check_constraints is `statement`
   HoldOptions holds;
   LiveOptions live;
   HistoryOptions history;

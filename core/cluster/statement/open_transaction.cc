@@ -74,6 +74,7 @@ txn::AsyncOr<txn::RunOutcome> OpenTransactions::RunToEnd(OpenRef open, txn::RunR
           open->work.Attach(transaction);
           return AwaitEnd(open);
         };
+    how.checks_steps = open->holder.options().checks_statements;
     co_return co_await manager_.RunInteractive(std::move(how), writes);
   }
   how.once = true;

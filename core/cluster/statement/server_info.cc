@@ -45,7 +45,9 @@ std::vector<cypher::SettingInfo> SettingsOf(const NodeOptions& options) {
        "The adjacency lists that are cached."},
       {"storage.min_free", bytes(options.min_free_bytes),
        "Writes are refused with less free space on the disk."},
-      {"storage.node_cache", bytes(options.node_cache_bytes), "The size of the cache of nodes."}};
+      {"storage.node_cache", bytes(options.node_cache_bytes), "The size of the cache of nodes."},
+      {"txn.check_constraints", options.checks_statements ? "statement" : "commit",
+       "When an explicit transaction learns of a duplicate."}};
 }
 
 }  // namespace

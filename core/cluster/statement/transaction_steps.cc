@@ -87,17 +87,14 @@ void TransactionSteps::ForbidReplay() {
   bytes_ = 0;
 }
 
-Task<bool> TransactionSteps::Replay(txn::GraphTransaction& transaction) {
+Task<bool> TransactionSteps::Replay(size_t number, txn::GraphTransaction& transaction) {
   Statement& host = step_ != nullptr ? *step_ : holder_;
-  for (Recorded& step : recorded_) {
-    const absl::StatusOr<std::string> result = co_await step.again(host, transaction);
-    if (!result.ok()) co_return false;
-    if (*result != step.result && !GRAPHDB_MUTANT("rule-T11.same-results")) {
-      GRAPHDB_COVER("txn.replay_differs");
-      co_return false;
-    }
-  }
-  co_return true;
+  Recorded& step = recorded_[number];
+  const absl::StatusOr<std::string> result = co_await step.again(host, transaction);
+  if (!result.ok()) co_return false;
+  if (*result == step.result || GRAPHDB_MUTANT("rule-T11.same-results")) co_return true;
+  GRAPHDB_COVER("txn.replay_differs");
+  co_return false;
 }
 
 uint64_t ShapeOfBatch(const v1::BatchRequest& batch) {
@@ -118,6 +115,10 @@ Task<v1::ClientResponse> RunBatchStep(TransactionSteps& steps, const txn::Transa
   };
   step.may_repeat = [] { return true; };
   const absl::Status status = co_await steps.Run(std::move(step));
+  if (!status.ok() && response.error().code() == 0) {  // the check of constraints has failed
+    response.clear_batch();
+    *response.mutable_error() = txn::ToErrorInfo(status);
+  }
   if (!status.ok()) co_return response;
   const size_t request_bytes = batch.ByteSizeLong();
   if (!steps.HasRoomFor(request_bytes + response.ByteSizeLong())) {

@@ -59,7 +59,8 @@ class TransactionSteps final : public txn::EarlierSteps {
   size_t MemoryBytes() const;
 
   bool CanReplay() const override { return interactive_ != nullptr && !replay_forbidden_; }
-  Task<bool> Replay(txn::GraphTransaction& transaction) override;
+  size_t count() const override { return recorded_.size(); }
+  Task<bool> Replay(size_t number, txn::GraphTransaction& transaction) override;
 
  private:
   struct Recorded {

@@ -22,14 +22,31 @@ namespace {
 constexpr Threshold kNodesPerCheck{"constraint-nodes", 2'000};
 constexpr bool kEntities[] = {false, true};  // whether they are relationships
 
+// The changes whose earlier images are in the snapshot: their places, and their keys.
+using StoredChanges = std::vector<std::pair<size_t, const std::string*>>;
+
+Task<absl::Status> AddStoredImages(TransactionView& view, const StoredChanges& stored,
+                                   std::vector<ElementChange>* changes) {
+  KeyValues before;
+  std::vector<std::string> unknown;
+  for (const auto& [place, key] : stored) {
+    const std::optional<std::string>* const known = view.snapshot.cache().FindKey(*key);
+    if (known == nullptr) unknown.push_back(*key);
+    if (known != nullptr && known->has_value()) before[*key] = **known;
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await view.snapshot.FetchAll(std::move(unknown), &before));
+  for (const auto& [place, key] : stored) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN((*changes)[place].before, ElementOf(*key, before.Find(*key)));
+  }
+  co_return absl::OkStatus();
+}
+
 // Takes the next written elements out of `rest`. It leaves out those that no constraint concerns,
 // as far as it can tell without a read.
 AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1::Schema& schema,
                                                 storage::KeyRange* rest) {
   std::vector<ElementChange> changes;
-  KeyValues before;
-  std::vector<std::string> unknown;
-  std::vector<const std::string*> keys;  // of `changes`
+  StoredChanges stored;
   const WriteBuffer::Entries& written = view.writes.entries();
   auto it = written.lower_bound(rest->begin);
   const size_t most = GRAPHDB_BUGGIFY("txn.constraints_in_steps") ? 1 : kNodesPerCheck();
@@ -44,18 +61,35 @@ AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1:
     }
     const bool has_keys = !is_edge && !schema.key_sets().empty();
     if (!has_keys && !HasUniqueValue(schema, is_edge, change.after)) continue;
-    keys.push_back(&key);
+    if (!buffered.create) stored.emplace_back(changes.size(), &key);
     changes.push_back(std::move(change));
-    if (buffered.create) continue;
-    const std::optional<std::string>* const known = view.snapshot.cache().FindKey(key);
-    if (known == nullptr) unknown.push_back(key);
-    if (known != nullptr && known->has_value()) before[key] = **known;
   }
   rest->begin = it == written.end() ? rest->end : std::min(it->first, rest->end);
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await view.snapshot.FetchAll(std::move(unknown), &before));
-  for (size_t i = 0; i < changes.size(); ++i) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(changes[i].before, ElementOf(*keys[i], before.Find(*keys[i])));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, stored, &changes));
+  co_return changes;
+}
+
+// The elements with a unique value among the writes [begin, end) of the step. The earlier image is
+// the one from before the step.
+AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view, const v1::Schema& schema,
+                                                  bool relationships, size_t begin, size_t end) {
+  std::vector<ElementChange> changes;
+  StoredChanges stored;
+  for (size_t i = begin; i < end; ++i) {
+    const auto& [entry, earlier] = view.writes.step().replaced[i];
+    const auto& [key, buffered] = *entry;
+    if (!storage::IsElementKey(key) || shard::IsEdgeKey(key) != relationships) continue;
+    ElementChange change{shard::IdAt(key), {}, {}};
+    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
+    if (!HasUniqueValue(schema, relationships, change.after)) continue;
+    if (earlier.has_value()) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(change.before, ElementOf(key, earlier->record()));
+    } else if (!buffered.create) {
+      stored.emplace_back(changes.size(), &key);
+    }
+    changes.push_back(std::move(change));
   }
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, stored, &changes));
   co_return changes;
 }
 
@@ -118,6 +152,30 @@ Task<absl::Status> CheckConstraints(GraphTransaction& transaction, TransactionVi
   if ((view.reads.searches().started() || keys.has_written()) &&
       GRAPHDB_BUGGIFY("txn.search_commits_late")) {
     co_await view.client().Sleep(Duration::Milliseconds(100));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> CheckUniquenessOfStep(GraphTransaction& transaction, TransactionView& view,
+                                         UniqueKeys& keys) {
+  const size_t written = view.writes.step().replaced.size();
+  if (written == 0) co_return absl::OkStatus();
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.LoadSchema());
+  const v1::Schema& schema = keys.schema();
+  if (schema.indexes().empty()) co_return absl::OkStatus();
+  for (size_t begin = 0, end = 0; begin < written; begin = end) {
+    if (begin > 0) co_await view.pacer.Yield();
+    end = std::min(written, begin + kNodesPerCheck());
+    for (const bool relationships : kEntities) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const auto changes,
+                                  co_await ChangesOfStep(view, schema, relationships, begin, end));
+      if (changes.empty()) continue;
+      for (const v1::SchemaIndex& index : schema.indexes()) {
+        if (!EnforcesUniqueness(index, relationships)) continue;
+        GRAPHDB_CO_RETURN_IF_ERROR(
+            co_await CheckBySearch(transaction, index.definition(), changes));
+      }
+    }
   }
   co_return absl::OkStatus();
 }

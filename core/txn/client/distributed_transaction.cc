@@ -248,6 +248,20 @@ Task<void> DistributedTransaction::UndoStep() {
   ids_.UndoStep();
 }
 
+Task<absl::Status> DistributedTransaction::CheckStep(uint64_t schema_at_begin) {
+  const absl::Status status = co_await CheckUniquenessOfStep(*this, view_, keys_);
+  if (!absl::IsFailedPrecondition(status)) co_return status;
+  GRAPHDB_COVER("txn.step_violates");
+  const bool held_at_start = keys_.schema().enforced_since() <= schema_at_begin;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ids_.CheckUnused());
+  if (held_at_start) co_return status;
+  // The constraint may be younger than the snapshot, and the duplicate gone before it was created.
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const TimestampBlock now,
+                              co_await view_.manager.TakeStart(/*may_write=*/false));
+  const bool still_true = co_await IsUnchangedAt(now.first);
+  co_return still_true ? status : SchemaHasChanged();
+}
+
 Task<bool> DistributedTransaction::IsUnchangedAt(Timestamp to) {
   if (view_.items() > 2 * view_.limits().one_shard_keys) co_return false;
   if (view_.reads.searches().hash_bytes() > view_.limits().piece_bytes) co_return false;

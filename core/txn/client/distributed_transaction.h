@@ -109,6 +109,9 @@ class DistributedTransaction final : public GraphTransaction {
   void ReleaseSavepoint();
   // Takes back the reads and writes since the savepoint, in bounded steps, and releases that.
   Task<void> UndoStep();
+  // kFailedPrecondition if the writes since the savepoint violate a uniqueness constraint. The
+  // schema had at least the revision `schema_at_begin` before start_ts was taken.
+  Task<absl::Status> CheckStep(uint64_t schema_at_begin);
   // Takes a later start_ts. Returns false, without a change, unless the shards confirm that all it
   // has touched is the same there.
   Task<bool> MoveTo(TimestampBlock block);

@@ -87,6 +87,9 @@ Task<absl::Status> InteractiveTransaction::Run(InteractiveStep step) {
   if (takes_turns_ && !stuck_ && (step.writes || step.contended)) {
     status = co_await RunInTurn(step);
     txn_->ReleaseSavepoint();
+  } else if (step.writes && schema_at_begin_.has_value()) {
+    status = co_await RunFromSavepoint(step);
+    txn_->ReleaseSavepoint();
   } else {
     status = co_await step.run(*txn_);
   }
@@ -96,9 +99,17 @@ Task<absl::Status> InteractiveTransaction::Run(InteractiveStep step) {
   co_return status;
 }
 
-Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
+Task<absl::Status> InteractiveTransaction::RunFromSavepoint(InteractiveStep& step) {
   txn_->SetSavepoint();
-  absl::Status status = co_await step.run(*txn_);
+  const absl::Status status = co_await step.run(*txn_);
+  if (!status.ok() || !schema_at_begin_.has_value() || GRAPHDB_MUTANT("rule-X5.checks-steps")) {
+    co_return status;
+  }
+  co_return co_await txn_->CheckStep(*schema_at_begin_);
+}
+
+Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
+  absl::Status status = co_await RunFromSavepoint(step);
   if (!status.ok() || !step.may_repeat()) co_return status;
   std::vector<std::string> keys = KeysOfStep(txn_->view());
   const ContentionHistory::WriterRef rival = FindRival(keys);
@@ -124,8 +135,7 @@ Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
     const bool moved = co_await MoveForward();
     stuck_ = !moved;
     if (stuck_) Release();
-    txn_->SetSavepoint();
-    status = co_await step.run(*txn_);
+    status = co_await RunFromSavepoint(step);
     if (stuck_ || !status.ok() || !step.may_repeat()) break;
   }
   co_return status;
@@ -246,12 +256,22 @@ Task<bool> InteractiveTransaction::Replay() {
   if (!start.ok()) co_return false;
   std::unique_ptr<DistributedTransaction> other = MakeAttempt(*start);
   other->ReuseIdsOf(*txn_);
-  const bool same = co_await earlier_->Replay(*other);
+  bool same = true;
+  for (size_t i = 0; same && i < earlier_->count(); ++i) same = co_await ReplayStep(i, *other);
   if (same) {
     GRAPHDB_COVER("txn.replayed");
     std::swap(other, txn_);
   }
   co_await other->Discard();
+  co_return same;
+}
+
+Task<bool> InteractiveTransaction::ReplayStep(size_t number, DistributedTransaction& on) {
+  if (!schema_at_begin_.has_value()) co_return co_await earlier_->Replay(number, on);
+  on.SetSavepoint();
+  bool same = co_await earlier_->Replay(number, on);
+  if (same) same = (co_await on.CheckStep(*schema_at_begin_)).ok();
+  on.ReleaseSavepoint();
   co_return same;
 }
 

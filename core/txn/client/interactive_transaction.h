@@ -9,6 +9,8 @@
 //   1. Every result that the client has seen is that of its statement at the current start_ts.
 //   2. No step fails for want of a turn. The transaction then goes on without one, and its commit
 //      is validated like any other.
+//   3. With CheckEachStep, the check of uniqueness is a part of each run of a step. Its reads are
+//      therefore reserved, validated and replayed with those of the statement.
 //
 // Deterministic thread only; one call at a time.
 #pragma once
@@ -33,8 +35,10 @@ class EarlierSteps {
  public:
   virtual ~EarlierSteps() = default;
   virtual bool CanReplay() const = 0;
-  // Runs them on an empty transaction. True if each has the result that the client has seen.
-  virtual Task<bool> Replay(GraphTransaction& transaction) = 0;
+  virtual size_t count() const = 0;
+  // Runs one on a transaction that has run just those before it. True if it has the result that
+  // the client has seen.
+  virtual Task<bool> Replay(size_t number, GraphTransaction& transaction) = 0;
 };
 
 struct InteractiveStep {
@@ -59,6 +63,8 @@ class InteractiveTransaction {
   GraphTransaction& current() { return *txn_; }
   // `steps` outlives the object.
   void SetEarlierSteps(EarlierSteps& steps) { earlier_ = &steps; }
+  // Call it before the first step. The argument is that of DistributedTransaction::CheckStep.
+  void CheckEachStep(uint64_t schema_at_begin) { schema_at_begin_ = schema_at_begin; }
   // Call it at most once, before the first step.
   void SetFingerprint(uint64_t fingerprint);
   bool IsContended(uint64_t shape, bool writes);
@@ -75,6 +81,8 @@ class InteractiveTransaction {
   std::unique_ptr<DistributedTransaction> MakeAttempt(TimestampBlock start) const;
   Instant Now() const { return manager_.client().Now(); }
   void NoteActive();
+  // Sets a savepoint, which the caller releases or returns to.
+  Task<absl::Status> RunFromSavepoint(InteractiveStep& step);
   Task<absl::Status> RunInTurn(InteractiveStep& step);
   // Another transaction of this gateway that has updated one of the keys without a reservation.
   ContentionHistory::WriterRef FindRival(const std::vector<std::string>& keys) const;
@@ -90,6 +98,7 @@ class InteractiveTransaction {
   // Each returns false, and leaves the transaction as it is, if invariant 1 forbids the move.
   Task<bool> MoveForward();
   Task<bool> Replay();
+  Task<bool> ReplayStep(size_t number, DistributedTransaction& on);
   void MarkShapes(Duration pause);
   AsyncOr<RunOutcome> CommitOnce();
   void NoteLoss();
@@ -102,6 +111,7 @@ class InteractiveTransaction {
   uint64_t priority_;
   std::unique_ptr<DistributedTransaction> txn_;
   EarlierSteps* earlier_ = nullptr;
+  std::optional<uint64_t> schema_at_begin_;  // unset: only the commit checks constraints
   std::optional<uint64_t> fingerprint_;
   std::set<uint64_t> shapes_;
   const ContentionHistory::WriterRef writer_;

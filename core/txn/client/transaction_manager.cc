@@ -182,10 +182,16 @@ absl::StatusOr<v1::TxnId> TransactionManager::IdentityOf(const RunRequest& reque
 // Keeping the first start_ts alive also protects the later ones to which the transaction may move.
 AsyncOr<RunOutcome> TransactionManager::RunInteractive(RunRequest request, InteractiveBody body) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::TxnId identity, IdentityOf(request));
+  std::optional<uint64_t> schema_at_begin;
+  if (request.checks_steps) {
+    const auto schema = co_await client_.Schema();
+    schema_at_begin = schema.ok() ? (*schema)->revision() : 0;
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TimestampBlock start, co_await TakeStart(/*may_write=*/true));
   ++running_->transactions;
   running_->writers.emplace(start.first.value(), client_.Now());
   InteractiveTransaction txn(*this, std::move(identity), start, request.control);
+  if (schema_at_begin.has_value()) txn.CheckEachStep(*schema_at_begin);
   const absl::Status status = co_await body(txn);
   absl::StatusOr<RunOutcome> outcome = RunOutcome();
   if (!status.ok()) outcome = status;

@@ -98,6 +98,7 @@ struct RunRequest {
   bool once = false;
   Timestamp past = {};  // with read_only: a timestamp of this database to read at; 0: the present
   uint64_t issued_unix_s = 0;  // as in ClientRequest
+  bool checks_steps = false;   // for RunInteractive: a step that violates uniqueness fails
 };
 
 struct RunOutcome {
