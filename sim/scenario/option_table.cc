@@ -245,6 +245,7 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::changes_seconds>("changes", 1, kAny32),
     Node<&NodeKnobs::backup_part_bytes>("backup-part", 1, kAny32),
     Node<&NodeKnobs::feed_buffer_bytes>("feed-buffer", 1, kAny32),
+    Node<&NodeKnobs::checks_statements>("check-statements", 0, 1),
 };
 
 // The raw number of a threshold that has its standard value is 0.

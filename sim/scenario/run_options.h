@@ -93,6 +93,7 @@ struct NodeKnobs {
   uint32_t version_retention_periods = 1320;
   uint32_t session_retention_periods = 172'800;
   uint32_t expired_sessions_max = 100'000;
+  bool checks_statements = false;  // as in cluster::NodeOptions
   uint32_t collect_entries_max = 2'000;
   uint64_t oracle_bound_window = 1'000'000;
   uint32_t id_block = 1'000;

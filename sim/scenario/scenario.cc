@@ -30,10 +30,10 @@ constexpr uint64_t kOperationsMax = 1'000'000;  // of a client
 
 // Of MakeWorkload.
 constexpr absl::string_view kWorkloads =
-    "append bank bolt bulk contention counters cypher edges elements examples hubs identities "
-    "indexes keys keys-rewrites leaves operator pace pace-handover phantoms plans protocol queries "
-    "register reports rewrites ring search search-edges search-edges-rewrites search-rewrites skew "
-    "transactions turns unique webs";
+    "append bank bolt bulk contention counters cypher duplicates edges elements examples hubs "
+    "identities indexes keys keys-rewrites leaves operator pace pace-handover phantoms plans "
+    "protocol queries register reports rewrites ring search search-edges search-edges-rewrites "
+    "search-rewrites skew transactions turns unique webs";
 
 absl::Status TakeOption(LineReader& in, const Option& option, absl::string_view key,
                         RunOptions* options) {

@@ -217,7 +217,7 @@ constexpr Feature kFeatures[] = {
     Drawing(&DrawRewrites, Statements("rewrites", 30, 44, 2, 30, 1'000)),
     Drawing(&DrawSearchPages, Statements("indexes", 25, 46, 4, 70, 1'500)),
     Statements("phantoms", 15, 55, 4, 60, 1'500),
-    Statements("keys", 20, 51, 4, 70, 1'500),
+    Drawing(&DrawDuplicates, Statements("keys", 20, 51, 4, 70, 1'500)),
     Drawing(&DrawShardSearches, Statements("search", 20, 57, 4, 60, 1'500)),
     Drawing(&DrawShardSearches, Statements("search-edges", 15, 71, 4, 60, 1'500)),
 

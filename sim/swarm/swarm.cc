@@ -87,6 +87,7 @@ RunOptions DrawSwarmOptions(uint64_t seed) {
     DrawMachines(features, rng, &options);
     DrawWorkloads(features, rng, &options);
     DrawSites(features, rng, &options);
+    options.knobs.checks_statements = Random(StreamSeed(seed, "swarm.checks", 0)).Chance(1, 3);
   }
   for (const Feature* feature : features) {
     Random own(StreamSeed(seed, absl::StrCat("swarm.feature.", feature->name), 0));

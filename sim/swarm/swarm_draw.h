@@ -89,6 +89,7 @@ void DrawLongPrepares(Random& rng, RunOptions* options);
 void DrawSearchPages(Random& rng, RunOptions* options);
 void DrawShardSearches(Random& rng, RunOptions* options);
 void DrawRewrites(Random& rng, RunOptions* options);
+void DrawDuplicates(Random& rng, RunOptions* options);
 void DrawLateAttempts(Random& rng, RunOptions* options);
 void DrawPowerLosses(Random& rng, RunOptions* options);
 void DrawMetaChanges(Random& rng, RunOptions* options);

@@ -70,6 +70,12 @@ void DrawRewrites(Random& rng, RunOptions* options) {
   }
 }
 
+void DrawDuplicates(Random& rng, RunOptions* options) {
+  if (rng.Chance(1, 2)) return;
+  options->workloads.push_back({"duplicates", static_cast<uint32_t>(rng.Between(3, 4))});
+  options->knobs.checks_statements = rng.Chance(3, 4);
+}
+
 // The attempts of a request overtake each other. Those of `leaves` get other ids each time, so they
 // mostly meet on no shard, and only the fences keep two of them from committing.
 void DrawLateAttempts(Random& rng, RunOptions* options) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "sim/workload/duplicates.h"
 #include "sim/workload/examples.h"
 #include "sim/workload/generators.h"
 
@@ -50,6 +51,9 @@ std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& option
     if (spec.name == "examples") {
       workload = std::make_unique<ExamplesWorkload>(FirstIdOf(index - 1), spec.clients, options,
                                                     EmbeddedExamples());
+    }
+    if (spec.name == "duplicates") {
+      workload = MakeDuplicatesWorkload(FirstIdOf(index - 1), options.knobs.checks_statements);
     }
     GRAPHDB_CHECK(workload != nullptr) << "no workload " << spec.name;
     assignments.push_back({std::move(workload), spec.clients});

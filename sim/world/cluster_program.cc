@@ -107,6 +107,7 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.adjacency_cache_lists = options.knobs.adjacency_cache_lists;
   node.node_cache_bytes = options.knobs.adjacency_cache_lists << 10;
   node.read_cache_bytes = options.knobs.read_cache_bytes;
+  node.checks_statements = options.knobs.checks_statements;
   node.txn_life_periods = options.knobs.txn_life_periods;
   node.zone = options.zone;
   node.holds_upgrade = options.holds_upgrade;
