@@ -36,9 +36,22 @@ void BoltConnection::TakeHandshake(absl::string_view* bytes) {
 void BoltConnection::Pump() {
   for (bolt::Received& message : inbox_.Take(state_)) {
     state_.unreleased_bytes += message.bytes;
+    if (message.message.ok()) NoteAgent(*message.message);
     session_->Receive(std::move(message));
   }
   session_->Advance();
+}
+
+// HELLO names the driver. Object mappers name themselves in the last field of BEGIN and RUN.
+void BoltConnection::NoteAgent(const bolt::Message& message) {
+  if (message.fields.empty()) return;
+  const v1::Value& extra = message.fields.back();
+  if (driver_agent_.empty()) {
+    driver_agent_ = bolt::Entry(extra, "user_agent").string_value() + " " +
+                    bolt::Entry(bolt::Entry(extra, "bolt_agent"), "product").string_value();
+  }
+  const std::string& library = bolt::Entry(bolt::Entry(extra, "tx_metadata"), "app").string_value();
+  if (!library.empty()) library_agent_ = library;
 }
 
 void BoltConnection::Write(std::string bytes) {

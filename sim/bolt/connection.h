@@ -45,6 +45,8 @@ class BoltConnection final : public bolt::SessionHost,
   void SetCongested(bool congested);
 
   bool speaks_bolt() const { return session_ != nullptr; }
+  // The names of the driver and of the library above it, as far as the client has sent them.
+  std::string agent() const { return driver_agent_ + " " + library_agent_; }
   // Whether the client is waiting for an answer.
   bool has_open_request() const { return state_.unreleased_bytes > 0 || inbox_.has_messages(); }
   // Whether a transaction or statement is open in the database.
@@ -73,12 +75,15 @@ class BoltConnection final : public bolt::SessionHost,
 
   void TakeHandshake(absl::string_view* bytes);
   void Pump();
+  void NoteAgent(const bolt::Message& message);
   void SendOldest();
   void Post(const char* kind, void (BoltConnection::*step)());
 
   EventLoop& loop_;
   const Options options_;
   std::string handshake_;
+  std::string driver_agent_;
+  std::string library_agent_;
   bolt::Inbox inbox_;
   bolt::Inbox::SessionState state_;
   bool congested_ = false;

@@ -25,6 +25,8 @@ struct ClientStatement {
 
   v1::QueryRequest query;
   Effect effect = Effect::kReads;
+  // Only under `graphdb-sim test`: the columns and rows of its answer. Unset if they are too large.
+  std::optional<v1::QueryRows> answer = {};
 };
 
 struct ClientTransaction {
@@ -37,6 +39,7 @@ struct ClientTransaction {
   std::vector<std::string> Describe() const;
 
   uint64_t connection = 0;
+  std::string agent;  // as in BoltConnection
   bool auto_commit = false;
   bool paused = false;  // the faults were paused when it asked to commit
   std::vector<ClientStatement> statements;

@@ -62,6 +62,7 @@ Deployment::Setup ServedDeployment::SetupOf(Side side, const ServeSettings& sett
       ServerSetup(side, ServedOptions(settings.seed, side), &network_, settings.clock_unix_ms);
   // No client can tell, and the audit of the logs reads whole segments.
   setup.options.knobs.log_segment_bytes = 1u << 20;
+  setup.options.knobs.checks_statements = settings.checks_statements;
   return setup;
 }
 

@@ -19,6 +19,7 @@ struct ServeSettings {
   int64_t clock_unix_ms = 0;  // what the nodes' clocks show at the start
   std::string address;        // for the routing table of a driver that does not say where it is
   std::string mutant;
+  bool checks_statements = false;  // as in cluster::NodeOptions
 };
 
 struct ServeInput {

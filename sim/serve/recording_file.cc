@@ -77,6 +77,12 @@ class WordReader {
                                                    word_.empty() ? "nothing" : quoted));
   }
 
+  // Whether the next line begins with `key`.
+  bool IsNext(absl::string_view key) const {
+    WordReader ahead = *this;
+    return ahead.NextLine() && ahead.Word() == key;
+  }
+
   size_t number() const { return number_; }
 
  private:
@@ -114,6 +120,12 @@ absl::Status ReadSettings(WordReader& in, ServeSettings* settings) {
     if (name.empty() || !id.ok()) return in.Error("none or the ID of a mutant");
     settings->mutant = *id;
   }
+  if (in.IsNext("check-constraints")) {
+    GRAPHDB_RETURN_IF_ERROR(in.Key("check-constraints"));
+    const std::optional<bool> checks = ParseChecksStatements(in.Word());
+    if (!checks.has_value()) return in.Error("commit or statement");
+    settings->checks_statements = *checks;
+  }
   return in.EndOfLine();
 }
 
@@ -149,11 +161,17 @@ std::optional<FaultLevel> ParseFaultLevel(absl::string_view name) {
   return static_cast<FaultLevel>(found - kLevelNames.begin());
 }
 
+std::optional<bool> ParseChecksStatements(absl::string_view name) {
+  if (name != "commit" && name != "statement") return std::nullopt;
+  return name == "statement";
+}
+
 std::string RecordingHeader(const ServeSettings& settings) {
   return absl::StrCat(kMagic, " ", kFormatVersion, "\nseed ", settings.seed, "\nfaults ",
                       FaultLevelName(settings.faults), "\nclock ", settings.clock_unix_ms,
                       "\naddress ", settings.address, "\nmutant ",
-                      settings.mutant.empty() ? kNoMutant : settings.mutant, "\n");
+                      settings.mutant.empty() ? kNoMutant : settings.mutant, "\n",
+                      settings.checks_statements ? "check-constraints statement\n" : "");
 }
 
 std::string RecordingLine(const RecordedInput& recorded) {

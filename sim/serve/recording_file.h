@@ -31,6 +31,8 @@ struct ServeRecording {
 
 absl::string_view FaultLevelName(FaultLevel level);
 std::optional<FaultLevel> ParseFaultLevel(absl::string_view name);
+// Whether a value of txn.check_constraints is `statement`. Unset if it is invalid.
+std::optional<bool> ParseChecksStatements(absl::string_view name);
 
 std::string RecordingHeader(const ServeSettings& settings);
 std::string RecordingLine(const RecordedInput& recorded);

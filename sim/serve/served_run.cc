@@ -100,7 +100,8 @@ void ServedRun::Close(uint64_t id) {
 void ServedRun::Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply,
                      bolt::Backlog backlog) {
   if (clients_.at(id).closed) return;
-  traffic_.Send(id, {std::move(request), std::move(reply), std::move(backlog)});
+  traffic_.Send(id, {std::move(request), std::move(reply), std::move(backlog),
+                     clients_.at(id).connection->agent()});
 }
 
 void ServedRun::Log(const std::string& text) const {

@@ -37,6 +37,7 @@ void Traffic::Send(uint64_t connection, Request request) {
   if (is_new && (alone || message.has_begin())) {
     const Open& begun = open_[connection] = std::make_shared<ClientTransaction>();
     begun->connection = connection;
+    begun->agent = std::move(request.agent);
     begun->auto_commit = alone;
   }
   if (message.has_begin()) LogStep(connection, "BEGIN");
@@ -46,7 +47,10 @@ void Traffic::Send(uint64_t connection, Request request) {
   const Open transaction = open_.at(connection);
   const bool ends = alone || message.has_commit();
   request.reply = Observe(transaction, ends, std::move(request.reply));
-  if (is_new && message.has_query()) NoteStatement(transaction, message.query());
+  if (is_new && message.has_query()) {
+    NoteStatement(transaction, message.query());
+    if (hooks_.aim) request.reply = KeepAnswer(transaction, std::move(request.reply));
+  }
   const absl::StatusOr<std::optional<Steering>> call = SteeringOf(message.query());
   if (!call.ok()) {
     return request.reply(cluster::ErrorResponse(call.status().code(), v1::SEMANTIC,
@@ -169,6 +173,21 @@ bolt::Reply Traffic::Observe(const Open& transaction, bool ends, bolt::Reply rep
     NoteFault(*transaction, CommitFault::kLostAnswer,
               "the transaction has committed, but the connection breaks before the answer");
     host_.close(connection);
+  };
+}
+
+bolt::Reply Traffic::KeepAnswer(const Open& transaction, bolt::Reply reply) {
+  constexpr size_t kAnswerBytesMax = 64u << 10;
+  transaction->statements.back().answer.emplace();
+  return [transaction, place = transaction->statements.size() - 1,
+          reply = std::move(reply)](v1::ClientResponse response) mutable {
+    std::optional<v1::QueryRows>& answer = transaction->statements[place].answer;
+    if (answer.has_value()) {
+      answer->mutable_columns()->MergeFrom(response.rows().columns());
+      answer->mutable_rows()->MergeFrom(response.rows().rows());
+      if (answer->ByteSizeLong() > kAnswerBytesMax) answer.reset();
+    }
+    reply(std::move(response));
   };
 }
 

@@ -40,6 +40,7 @@ class Traffic {
     v1::ClientRequest message;
     bolt::Reply reply;
     bolt::Backlog backlog;
+    std::string agent = {};  // as in BoltConnection
   };
 
   // `served` outlives it.
@@ -65,6 +66,8 @@ class Traffic {
   void When(std::function<bool()> condition, EventLoop::Callback action);
   void Forward(Request request);
   bolt::Reply Observe(const Open& transaction, bool ends, bolt::Reply reply);
+  // For the statement that was noted last.
+  static bolt::Reply KeepAnswer(const Open& transaction, bolt::Reply reply);
   void NoteFault(ClientTransaction& transaction, CommitFault fault, absl::string_view what);
   void LogStep(uint64_t connection, absl::string_view text) const;
 

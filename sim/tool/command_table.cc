@@ -6,6 +6,7 @@
 namespace graphdb::sim {
 namespace {
 
+constexpr char kCheckConstraintsHelp[] = "txn.check_constraints: commit (default) or statement";
 constexpr char kMutateHelp[] = "Plant the bug with this ID (see sim/mutants/mutants.txt)";
 constexpr char kJobsHelp[] = "Number of worker processes (default: all cores)";
 constexpr char kCommitHelp[] =
@@ -77,6 +78,7 @@ CommandSpec Test() {
           {"--skip", "KIND", "Do not aim at this kind; may be repeated"},
           {"--ignore-property", "NAME", "A retry may change this property again; may be repeated"},
           {"--auto-commit", "", "Also aim at auto-commit statements that write"},
+          {"--check-constraints", "WHEN", kCheckConstraintsHelp},
           {"--strict", "", "Count warnings as failures"},
           {"--fail-fast", "", "Stop at the first failure"},
           {"--timeout", "S", "Stop a run after S seconds (default: 600 for the first run)"},
@@ -314,6 +316,7 @@ CommandSpec Serve() {
               {"--bolt", "ADDRESS", "Listen on HOST:PORT; port 0 is any (default: 127.0.0.1:7687)"},
               {"--seed", "N", "Seed of the run (default: 1)"},
               {"--faults", "LEVEL", "none, mild or harsh (default: mild)"},
+              {"--check-constraints", "WHEN", kCheckConstraintsHelp},
               {"--record", "FILE", "Save what the application sends, for --replay"},
               {"--replay", "FILE", "Repeat a recorded run without the application"},
               {"--verbose", "", "Also print each statement and its outcome"},

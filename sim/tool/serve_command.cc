@@ -48,6 +48,11 @@ absl::Status TakeServeOption(const GivenOption& option, ServeArguments* parsed) 
     if (!level.has_value()) return Expected(name, value, "none, mild or harsh");
     parsed->settings.faults = *level;
   }
+  if (name == "--check-constraints") {
+    const std::optional<bool> checks = ParseChecksStatements(value);
+    if (!checks.has_value()) return Expected(name, value, "commit or statement");
+    parsed->settings.checks_statements = *checks;
+  }
   if (name == "--mutate") {
     GRAPHDB_ASSIGN_OR_RETURN(parsed->settings.mutant, MutantId(value));
   }
@@ -64,6 +69,7 @@ absl::Status CheckAgreement(const GivenOptions& options, const ServeSettings& gi
     }
     if ((name == "--seed" && given.seed != recorded.seed) ||
         (name == "--faults" && given.faults != recorded.faults) ||
+        (name == "--check-constraints" && given.checks_statements != recorded.checks_statements) ||
         (name == "--mutate" && given.mutant != recorded.mutant)) {
       return Expected(name, value, "the value in the recording; --replay needs no other option");
     }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
+#include "sim/serve/recording_file.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/option_reader.h"
 #include "sim/tool/replay_line.h"
@@ -50,6 +51,11 @@ absl::Status TakeTestOption(const GivenOption& option, TestArguments* out) {
       return Expected(name, value, absl::StrCat("seconds from 1 to ", kTimeoutMax));
     }
   }
+  if (name == "--check-constraints") {
+    const std::optional<bool> checks = ParseChecksStatements(value);
+    if (!checks.has_value()) return Expected(name, value, "commit or statement");
+    out->checks_statements = *checks;
+  }
   if (name == "--only") out->only.push_back(value);
   if (name == "--skip") out->skipped.push_back(value);
   if (name == "--ignore-property") out->ignored_properties.push_back(value);
@@ -73,9 +79,9 @@ std::string TestArguments::RepeatLine(uint64_t seed, const std::string& selectio
 }
 
 absl::StatusOr<TestArguments> ParseTestArguments(const CommandLine& line) {
-  const std::set<std::string> kept = {"--invariants",     "--snapshot",    "--bolt",
-                                      "--timeout",        "--auto-commit", "--strict",
-                                      "--ignore-property"};
+  const std::set<std::string> kept = {"--invariants",      "--snapshot",         "--bolt",
+                                      "--timeout",         "--auto-commit",      "--strict",
+                                      "--ignore-property", "--check-constraints"};
   TestArguments out;
   out.command = line.user_command;
   for (const GivenOption& option : line.options) {

@@ -34,6 +34,7 @@ struct TestArguments {
   std::string bolt = "127.0.0.1:0";
   std::optional<uint32_t> timeout_seconds;
   bool auto_commit = false;
+  bool checks_statements = false;
   bool strict = false;
   bool fail_fast = false;
   bool verbose = false;

@@ -74,7 +74,8 @@ TestRun ServeCommand(const TestRunner& runner, TcpPort& port, ServedRun& served,
 
 absl::StatusOr<TestRun> TestRunner::Run(uint64_t seed, TestHooks hooks, const std::string& record) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::unique_ptr<TcpPort> port, ListenForBolt(arguments.bolt));
-  const ServeSettings settings{seed, FaultLevel::kNone, WallClockUnixMs(), port->address(), ""};
+  const ServeSettings settings{seed, FaultLevel::kNone,          WallClockUnixMs(), port->address(),
+                               "",   arguments.checks_statements};
   RecordingWriter writer(record.empty() ? std::nullopt : std::optional(record), settings);
   GRAPHDB_RETURN_IF_ERROR(writer.status());
   hooks.snapshot = snapshot;
