@@ -64,6 +64,7 @@ class Neo4jServer:
         self.home = folder.resolve()
         self.address = free_address("127.0.0.1")  # of Bolt
         self.log_file = self.home / "console.log"
+        self._server_log = self.home / "logs" / "neo4j.log"
         self.process: subprocess.Popen[bytes] | None = None
         # The optimizing compiler costs more time than it saves in a run of a few minutes.
         self.java_options = ["-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
@@ -94,6 +95,7 @@ class Neo4jServer:
         config.mkdir(parents=True, exist_ok=True)
         (config / "neo4j.conf").write_text(
             "".join(f"{name}={value}\n" for name, value in self.settings.items()))
+        self._server_log.unlink(missing_ok=True)
         command = [
             "java", *self.java_options,
             *(f"--add-opens=java.base/{name}=ALL-UNNAMED" for name in _OPENED_PACKAGES),
@@ -103,10 +105,14 @@ class Neo4jServer:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log,
                                             stderr=log)
 
+    def log(self) -> str:
+        return "".join(file.read_text(errors="replace")
+                       for file in (self.log_file, self._server_log) if file.exists())
+
     def wait_ready(self) -> None:
         assert self.process is not None
         deadline = time.monotonic() + _START_SECONDS_MAX
-        while "Started." not in (log := self.log_file.read_text(errors="replace")):
+        while "Started." not in (log := self.log()):
             if self.process.poll() is not None or time.monotonic() > deadline:
                 raise Failure(f"Neo4j has not started; it needs Java 17 or 21:\n{log[-2000:]}")
             time.sleep(0.2)
