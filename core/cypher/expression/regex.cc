@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/base/utf8.h"
+#include "core/cypher/expression/java_regex.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -30,6 +31,14 @@ struct RegexCache {
 
 namespace {
 
+absl::Status InvalidRegex(absl::string_view why) {
+  constexpr size_t kShownBytes = 200;
+  return WithNeo4jCode(
+      RuntimeError("ArgumentError", "InvalidArgumentValue",
+                   absl::StrCat("invalid regular expression: ", why.substr(0, kShownBytes))),
+      kNeo4jSemanticError);
+}
+
 // Also counts the work of one pass over `text`.
 absl::StatusOr<const RE2*> Compile(const std::string& text, const std::string& pattern,
                                    EvalContext& context) {
@@ -42,14 +51,17 @@ absl::StatusOr<const RE2*> Compile(const std::string& text, const std::string& p
     RE2::Options options;
     options.set_log_errors(false);
     options.set_max_mem(kBytesPerPattern);
-    compiled[pattern] = std::make_unique<RE2>(pattern, options);
+    // A pattern that has only RE2's syntax keeps the meaning that it has there.
+    const absl::StatusOr<std::string> translated = TranslateJavaRegex(pattern);
+    auto made = std::make_unique<RE2>(translated.value_or(pattern), options);
+    if (!made->ok() && absl::IsUnimplemented(translated.status())) {
+      return InvalidRegex(translated.status().message());
+    }
+    if (!made->ok() && translated.ok()) made = std::make_unique<RE2>(pattern, options);
+    if (!made->ok()) return InvalidRegex(made->error());
+    compiled[pattern] = std::move(made);
   }
   const RE2& regex = *compiled[pattern];
-  if (!regex.ok()) {
-    return RuntimeError(
-        "ArgumentError", "InvalidArgumentValue",
-        absl::StrCat("invalid regular expression (RE2 syntax): ", regex.error().substr(0, 200)));
-  }
   const auto states = static_cast<uint64_t>(regex.ProgramSize());
   if (text.size() * states > kRegexStepsMax) {
     return LimitError(

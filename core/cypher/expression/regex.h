@@ -1,4 +1,5 @@
-// The operator =~, through RE2: its time is linear in the length of the text.
+// The operator =~, with Java's syntax and through RE2: its time is linear in the length of the
+// text.
 //
 // Uses only the EvalContext that it is given.
 #pragma once
