@@ -131,7 +131,10 @@ class Delete : public EagerOperator {
     if (std::exchange(record->deleted, true)) co_return absl::OkStatus();
     context_.dangling.erase(record->relationship.id);
     ++context_.counters.relationships_deleted;
-    co_return (co_await context_.transaction().DeleteRelationship(record->relationship)).status();
+    const absl::Status deleted =
+        (co_await context_.transaction().DeleteRelationship(record->relationship)).status();
+    record->relationship.properties.clear();
+    co_return deleted;
   }
 
   // The transaction's own limits only: those of the statement say what they are.
@@ -165,6 +168,8 @@ class Delete : public EagerOperator {
     }
     for (auto& [id, node] : nodes_) {
       node->deleted = true;
+      node->node.labels.clear();
+      node->node.properties.clear();
       ++context_.counters.nodes_deleted;
       GRAPHDB_CO_RETURN_IF_ERROR((co_await context_.transaction().DeleteNode(id)).status());
     }

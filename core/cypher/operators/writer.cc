@@ -1,9 +1,9 @@
 #include "core/cypher/operators/writer.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -16,12 +16,10 @@ namespace {
 // A smaller value is covered by the estimate for its element's record.
 constexpr size_t kChargedValueBytesMin = 1024;
 
-absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value) {
-  graph::Value stored;
-  if (ToGraphValue(value, &stored) && graph::IsStorable(stored)) return stored;
-  return RuntimeError("TypeError", "InvalidPropertyType",
-                      absl::StrCat("property '", key, "' can't hold this ",
-                                   absl::AsciiStrToLower(KindName(value.kind()))));
+// Whether `next` assigns another property of the same element in the same clause.
+bool ContinuesRun(const SetItem& first, const SetItem& next) {
+  return first.kind == SetItem::Kind::kProperty && next.kind == first.kind && !next.begins_clause &&
+         SameExpr(*first.target, *next.target);
 }
 
 }  // namespace
@@ -52,6 +50,28 @@ void AppendExprs(const PathPattern& path, std::vector<const Expr*>& to) {
     if (relationship.dynamic_type != nullptr) to.push_back(relationship.dynamic_type.get());
     if (relationship.properties != nullptr) to.push_back(relationship.properties.get());
   }
+}
+
+// A list of integers and floats is stored as floats.
+absl::StatusOr<graph::Value> Writer::Storable(const std::string& key, const Datum& value) {
+  graph::Value stored;
+  if (!ToGraphValue(value, &stored) || !graph::IsStorable(stored)) {
+    return RuntimeError("TypeError", "InvalidPropertyType",
+                        absl::StrCat("property '", key, "' can't hold this ",
+                                     absl::AsciiStrToLower(KindName(value.kind()))));
+  }
+  if (!value.is_list()) return stored;
+  const DatumList& items = value.list();
+  const auto is_like_first = [&items](const Datum& item) { return item.kind() == items[0].kind(); };
+  if (std::ranges::all_of(items, is_like_first)) return stored;
+  if (!std::ranges::all_of(items, &Datum::is_number)) {
+    Warn(context_.eval(), RefusedByNeo4j("to store a list of mixed types"));
+    return stored;
+  }
+  graph::ValueList floats;
+  floats.reserve(items.size());
+  for (const Datum& item : items) floats.push_back(graph::Value::Float(item.number()));
+  return graph::Value::List(std::move(floats));
 }
 
 Task<absl::Status> Writer::Prefetch(std::vector<Batch>& batches,
@@ -101,6 +121,9 @@ txn::AsyncOr<graph::PropertyMap> Writer::Properties(const Expr* expr, Datum* row
   if (merges) GRAPHDB_CO_RETURN_IF_ERROR(CheckMergedProperties(value.map(), expr->begin));
   for (const auto& [key, item] : value.map()) {
     if (item.is_null()) continue;
+    if (merges && item.is_float() && std::isnan(item.float_value())) {
+      Warn(context_.eval(), RefusedByNeo4j("NaN in MERGE, where it matches no element"));
+    }
     absl::StatusOr<graph::Value> stored = Storable(key, item);
     if (!stored.ok()) co_return WithOffset(stored.status(), expr->begin);
     properties.emplace(key, *std::move(stored));
@@ -127,8 +150,10 @@ txn::AsyncOr<std::string> Writer::OneName(const Expr& expr, Datum* row) {
 Task<absl::Status> Writer::CreateNode(const NodePattern& pattern, Datum* row, bool merges) {
   if (row[pattern.slot].is_node()) co_return absl::OkStatus();
   if (pattern.bound) {
-    co_return RuntimeError("SemanticError", "MissingNode",
-                           "a relationship can't be created: this node is null", pattern.begin);
+    co_return WithNeo4jCode(
+        RuntimeError("SemanticError", "MissingNode",
+                     "a relationship can't be created: this node is null", pattern.begin),
+        kNeo4jArgumentError);
   }
   graph::Node node;
   if (pattern.dynamic_labels != nullptr) {
@@ -194,35 +219,22 @@ Task<absl::Status> Writer::CreatePath(const PathPattern& path, Datum* row, bool 
   co_return absl::OkStatus();
 }
 
-absl::Status Writer::SetProperty(graph::PropertyMap& properties, const std::string& key,
-                                 const Datum& value) {
-  if (value.is_null()) {
-    context_.counters.properties_set += properties.erase(key);
-    return absl::OkStatus();
-  }
-  GRAPHDB_ASSIGN_OR_RETURN(graph::Value stored, Storable(key, value));
-  properties.insert_or_assign(key, std::move(stored));
-  ++context_.counters.properties_set;
-  return absl::OkStatus();
-}
-
-absl::Status Writer::SetProperties(graph::PropertyMap& properties, const Datum& value,
+// As in Neo4j, each key counts as set, even if it is null and the element lacks it.
+absl::Status Writer::SetProperties(graph::PropertyMap& properties, const DatumMap& values,
                                    bool replace) {
-  if (!value.is_map()) {
-    return RuntimeError("TypeError", "InvalidArgumentType",
-                        absl::StrCat("SET takes a map, a node or a relationship here, not ",
-                                     WithArticle(value.kind())));
+  context_.counters.properties_set += values.size();
+  for (auto it = properties.begin(); replace && it != properties.end();) {
+    const bool stays = values.contains(it->first);
+    if (!stays) ++context_.counters.properties_set;
+    it = stays ? std::next(it) : properties.erase(it);
   }
-  const DatumMap& from = value.map();
-  if (replace) {
-    for (auto it = properties.begin(); it != properties.end();) {
-      const bool stays = from.find(it->first) != from.end();
-      if (!stays) ++context_.counters.properties_set;
-      it = stays ? std::next(it) : properties.erase(it);
+  for (const auto& [key, value] : values) {
+    if (value.is_null()) {
+      properties.erase(key);
+      continue;
     }
-  }
-  for (const auto& [key, item] : from) {
-    GRAPHDB_RETURN_IF_ERROR(SetProperty(properties, key, item));
+    GRAPHDB_ASSIGN_OR_RETURN(graph::Value stored, Storable(key, value));
+    properties.insert_or_assign(key, std::move(stored));
   }
   return absl::OkStatus();
 }
@@ -255,66 +267,84 @@ txn::AsyncOr<Datum> Writer::RightSide(const SetItem& item, Datum* row) {
                                                  : value.relationship()->relationship.properties));
 }
 
-Task<absl::Status> Writer::SetOne(const SetItem& item, bool remove, Datum* row, const Datum& value,
-                                  const std::string& key) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum target, co_await Value(*item.target, row));
+absl::StatusOr<graph::PropertyMap*> Writer::Touch(const Datum& target, const SetItem& item) {
+  if (target.is_node()) {
+    if (target.node()->deleted) return DeletedError("node");
+    if (!target.is_virtual()) dirty_nodes_[target.node()->node.id] = target.node();
+    return &target.node()->node.properties;
+  }
+  if (!target.is_relationship() || item.kind == SetItem::Kind::kLabels) {
+    return RuntimeError("TypeError", "InvalidArgumentType",
+                        absl::StrCat("SET and REMOVE can't change ", WithArticle(target.kind())));
+  }
+  const RelationshipRef& record = target.relationship();
+  if (record->deleted) return DeletedError("relationship");
+  if (!target.is_virtual()) dirty_relationships_[record->relationship.id] = record;
+  return &record->relationship.properties;
+}
+
+// For single properties, `value` is the map of all assignments of the run that `item` begins.
+absl::Status Writer::Assign(const Datum& target, const SetItem& item, bool remove,
+                            const Datum& value) {
+  GRAPHDB_ASSIGN_OR_RETURN(graph::PropertyMap* const properties, Touch(target, item));
+  if (item.kind == SetItem::Kind::kLabels) {
+    SetLabels(target.node(), item.labels, remove);
+    if (item.value == nullptr) return absl::OkStatus();
+    GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, DynamicNames(value));
+    SetLabels(target.node(), labels, remove);
+    return absl::OkStatus();
+  }
+  if (value.is_null()) {
+    Warn(context_.eval(), RefusedByNeo4j("null as the map of a SET; it has changed nothing"));
+    return absl::OkStatus();
+  }
+  if (!value.is_map()) {
+    return RuntimeError("TypeError", "InvalidArgumentType",
+                        absl::StrCat("SET takes a map, a node or a relationship here, not ",
+                                     WithArticle(value.kind())));
+  }
+  const DatumMap& values = value.map();
+  // Removing one property counts only if the element has it.
+  if (item.kind == SetItem::Kind::kProperty && values.size() == 1 &&
+      values.begin()->second.is_null() && !properties->contains(values.begin()->first)) {
+    return absl::OkStatus();
+  }
+  return SetProperties(*properties, values, item.kind == SetItem::Kind::kReplace);
+}
+
+Task<absl::Status> Writer::SetRun(std::span<const SetItem> items, bool remove, Datum* row) {
+  const SetItem& first = items.front();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum target, co_await Value(*first.target, row));
   if (target.is_null()) co_return absl::OkStatus();
+  Datum value;
+  DatumMap assigned;
+  for (const SetItem& item : items) {
+    std::string key = item.property;
+    if (item.key != nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(key, co_await OneName(*item.key, row));
+    }
+    if (item.value != nullptr) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(value, co_await RightSide(item, row));
+    }
+    const size_t bytes = value.MemoryBytes();
+    if (bytes >= kChargedValueBytesMin) GRAPHDB_CO_RETURN_IF_ERROR(unflushed_.Add(bytes));
+    if (item.kind == SetItem::Kind::kProperty) assigned[std::move(key)] = std::exchange(value, {});
+  }
+  if (first.kind == SetItem::Kind::kProperty) value = Datum::Map(std::move(assigned));
   context_.WantAll(target);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
-  const absl::Cleanup counts_only_stored = [this, &target, before = context_.counters] {
-    if (target.is_virtual()) context_.counters = before;
-  };
-  graph::PropertyMap* properties = nullptr;
-  if (target.is_node()) {
-    if (target.node()->deleted) co_return DeletedError("node");
-    properties = &target.node()->node.properties;
-    if (!target.is_virtual()) dirty_nodes_[target.node()->node.id] = target.node();
-  } else if (target.is_relationship() && item.kind != SetItem::Kind::kLabels) {
-    if (target.relationship()->deleted) co_return DeletedError("relationship");
-    properties = &target.relationship()->relationship.properties;
-    if (!target.is_virtual())
-      dirty_relationships_[target.relationship()->relationship.id] = target.relationship();
-  } else {
-    co_return RuntimeError(
-        "TypeError", "InvalidArgumentType",
-        absl::StrCat("SET and REMOVE can't change ", WithArticle(target.kind())));
-  }
-  switch (item.kind) {
-    case SetItem::Kind::kProperty:
-      co_return SetProperty(*properties, key, value);
-    case SetItem::Kind::kReplace:
-    case SetItem::Kind::kMerge:
-      if (value.is_null()) co_return absl::OkStatus();
-      co_return SetProperties(*properties, value, item.kind == SetItem::Kind::kReplace);
-    case SetItem::Kind::kLabels:
-      SetLabels(target.node(), item.labels, remove);
-  }
-  if (item.value == nullptr) co_return absl::OkStatus();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<std::string> labels, DynamicNames(value));
-  SetLabels(target.node(), labels, remove);
-  co_return absl::OkStatus();
+  const Counters before = context_.counters;
+  const absl::Status status = Assign(target, first, remove, value);
+  if (target.is_virtual()) context_.counters = before;
+  co_return WithOffset(status, first.begin);
 }
 
 Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, Datum* row) {
-  DatumList values(items.size());
-  std::map<size_t, std::string> keys;  // of the items that compute theirs
-  for (size_t first = 0, end = 0; first < items.size(); first = end) {
-    for (; end < items.size() && (end == first || !items[end].begins_clause); ++end) {
-      if (items[end].key != nullptr) {
-        GRAPHDB_CO_ASSIGN_OR_RETURN(std::string key, co_await OneName(*items[end].key, row));
-        keys[end] = std::move(key);
-      }
-      if (items[end].value == nullptr) continue;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(values[end], co_await RightSide(items[end], row));
-      const size_t bytes = values[end].MemoryBytes();
-      if (bytes >= kChargedValueBytesMin) GRAPHDB_CO_RETURN_IF_ERROR(unflushed_.Add(bytes));
-    }
-    for (size_t i = first; i < end; ++i) {
-      const std::string& key = items[i].key != nullptr ? keys[i] : items[i].property;
-      const Datum value = std::move(values[i]);
-      absl::Status status = co_await SetOne(items[i], remove, row, value, key);
-      if (!status.ok()) co_return WithOffset(status, items[i].begin);
-    }
+  for (std::span<const SetItem> rest = items; !rest.empty();) {
+    size_t length = 1;
+    while (!remove && length < rest.size() && ContinuesRun(rest[0], rest[length])) ++length;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await SetRun(rest.first(length), remove, row));
+    rest = rest.subspan(length);
   }
   co_return absl::OkStatus();
 }

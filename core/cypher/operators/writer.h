@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,8 @@ class Writer {
   // value of a property.
   Task<absl::Status> CreatePath(const PathPattern& path, Datum* row, bool merges = false);
 
-  // Evaluates all right sides of a clause before it changes anything.
+  // An item sees what those before it have changed, except within a run of assignments to single
+  // properties of one element, whose right sides are all evaluated first.
   Task<absl::Status> Set(const std::vector<SetItem>& items, bool remove, Datum* row);
   // Sends the elements that Set changed.
   Task<absl::Status> Flush();
@@ -39,15 +41,16 @@ class Writer {
   Task<absl::Status> CreateNode(const NodePattern& pattern, Datum* row, bool merges);
   Task<absl::Status> CreateRelationship(const PathPattern& path, size_t i, Datum* row, bool merges);
   txn::AsyncOr<graph::PropertyMap> Properties(const Expr* expr, Datum* row, bool merges);
-  Task<absl::Status> SetOne(const SetItem& item, bool remove, Datum* row, const Datum& value,
-                            const std::string& key);
+  Task<absl::Status> SetRun(std::span<const SetItem> items, bool remove, Datum* row);
+  // The properties of an element that is about to change.
+  absl::StatusOr<graph::PropertyMap*> Touch(const Datum& target, const SetItem& item);
+  absl::StatusOr<graph::Value> Storable(const std::string& key, const Datum& value);
   // Of dynamic labels, types and keys.
   txn::AsyncOr<std::vector<std::string>> Names(const Expr& expr, Datum* row);
   txn::AsyncOr<std::string> OneName(const Expr& expr, Datum* row);
   txn::AsyncOr<Datum> RightSide(const SetItem& item, Datum* row);
-  absl::Status SetProperty(graph::PropertyMap& properties, const std::string& key,
-                           const Datum& value);
-  absl::Status SetProperties(graph::PropertyMap& properties, const Datum& value, bool replace);
+  absl::Status SetProperties(graph::PropertyMap& properties, const DatumMap& values, bool replace);
+  absl::Status Assign(const Datum& target, const SetItem& item, bool remove, const Datum& value);
   void SetLabels(const NodeRef& node, const std::vector<std::string>& labels, bool remove);
 
   ExecutionContext& context_;
