@@ -122,11 +122,10 @@ absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Tim
     if (read.search->bytes_max() > 0) {
       limits.bytes_max = std::min<size_t>(limits.bytes_max, read.search->bytes_max());
     }
-    GRAPHDB_ASSIGN_OR_RETURN(
-        *out->mutable_search(),
-        SearchAny({reader, options.shard, *state, ts, limits}, *read.search, options));
+    const SearchContext context{reader, options.shard, *state, ts, limits};
+    GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_search(), SearchAny(context, *read.search, options));
     if (!read.search->program().empty()) {
-      GRAPHDB_RETURN_IF_ERROR(Reduce(options.run_program, read.search->program(),
+      GRAPHDB_RETURN_IF_ERROR(Reduce(options.run_program, context, *read.search,
                                      read.search->expands() ? RelationshipsAt(reader, ts) : nullptr,
                                      out->mutable_search()));
     }

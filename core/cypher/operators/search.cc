@@ -26,6 +26,27 @@ std::optional<graph::Value> Comparable(const Datum& datum) {
   return value;
 }
 
+// Bytes and the list of their values are equal, but have different keys in an index.
+std::optional<graph::Value> OtherForm(const graph::Value& value) {
+  if (value.kind() != graph::Value::Kind::kBytes && !value.is_list()) return std::nullopt;
+  const Datum datum = FromGraphValue(value);
+  if (datum.is_bytes()) return Comparable(Datum::List(ListOfBytes(datum.bytes())));
+  std::optional<std::string> bytes = BytesOfList(datum.list());
+  return bytes.has_value() ? Comparable(Datum::OfBytes(*std::move(bytes))) : std::nullopt;
+}
+
+// `values`, and each list that differs from it only in the forms of its items.
+std::vector<graph::ValueList> AllForms(const graph::ValueList& values) {
+  std::vector<graph::ValueList> forms = {values};
+  for (size_t i = 0; i < values.size(); ++i) {
+    const std::optional<graph::Value> other = OtherForm(values[i]);
+    for (size_t k = other.has_value() ? forms.size() : 0; k > 0; --k) {
+      forms.emplace_back(graph::ValueList(forms[k - 1]))[i] = *other;
+    }
+  }
+  return forms;
+}
+
 // The conditions on the property after the equal ones.
 struct Tail {
   std::optional<graph::IndexBound> lower;
@@ -255,6 +276,10 @@ class SearchOperator : public Operator {
     } else {
       GRAPHDB_CO_ASSIGN_OR_RETURN(page, co_await FindElements());
     }
+    if (!plan_.indexed && !plan_.ordered) {  // Applications expect the order of creation.
+      std::ranges::sort(page.nodes, {}, &graph::Node::id);
+      std::ranges::sort(page.relationships, {}, &graph::Relationship::id);
+    }
     GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.nodes));
     GRAPHDB_CO_RETURN_IF_ERROR(Keep(page.relationships));
     cursor_ = std::move(page.next);
@@ -407,8 +432,11 @@ absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalCont
   GRAPHDB_ASSIGN_OR_RETURN(const Tail tail, TailOf(plan, row, context));
   if (tail.impossible) return terms;
   const auto add = [&] {
-    if (!AsksForValues(plan)) return terms.ranges.push_back(tail.After(equal));
-    terms.ranges.push_back(terms.values.emplace_back(graph::ExactValueOf(equal)).range);
+    for (const graph::ValueList& form : AllForms(equal)) {
+      terms.ranges.push_back(AsksForValues(plan)
+                                 ? terms.values.emplace_back(graph::ExactValueOf(form)).range
+                                 : tail.After(form));
+    }
   };
   if (!plan.list_at.has_value()) {
     add();

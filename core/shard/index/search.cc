@@ -302,8 +302,9 @@ absl::StatusOr<v1::SearchResult> Search(
   return Page(context, search, kByIndex).Collect(index, ranges);
 }
 
-absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,
-                    const graph::ReadRelationships& relationships, v1::SearchResult* result) {
+absl::Status Reduce(const graph::RunNodeProgram& run, const SearchContext& context,
+                    const v1::SearchNodes& search, const graph::ReadRelationships& relationships,
+                    v1::SearchResult* result) {
   if (run == nullptr) return absl::UnimplementedError("this shard cannot run programs");
   if (result->nodes().empty()) return absl::OkStatus();
   std::vector<graph::Node> nodes;
@@ -312,7 +313,10 @@ absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program
     nodes.push_back(std::move(node));
   }
   result->clear_nodes();
-  absl::StatusOr<std::string> output = run(program, std::move(nodes), relationships);
+  if (IndexFor(context, search.filter(), v1::ShardIndex::VALUES) == nullptr) {
+    std::ranges::sort(nodes, {}, &graph::Node::id);  // Applications expect the order of creation.
+  }
+  absl::StatusOr<std::string> output = run(search.program(), std::move(nodes), relationships);
   if (output.ok()) {
     result->set_output(*std::move(output));
   } else {

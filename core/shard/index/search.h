@@ -28,7 +28,8 @@ absl::StatusOr<v1::SearchResult> Search(
     const std::optional<std::vector<storage::KeyRange>>& positions = {});
 
 // Replaces the nodes of `result` with the program's output or failure.
-absl::Status Reduce(const graph::RunNodeProgram& run, const std::string& program,
-                    const graph::ReadRelationships& relationships, v1::SearchResult* result);
+absl::Status Reduce(const graph::RunNodeProgram& run, const SearchContext& context,
+                    const v1::SearchNodes& search, const graph::ReadRelationships& relationships,
+                    v1::SearchResult* result);
 
 }  // namespace graphdb::shard

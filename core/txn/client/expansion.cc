@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -161,7 +162,10 @@ class Expansion {
 
   // Gives the pages of the last round to the sink. In edges are only pointers, and their properties
   // lie at the start node. Each round of those is handed on before the next is asked for.
-  Task<absl::Status> GivePages() {
+  // If that round has read everything, each node's relationships are given in the order of their
+  // ids, because applications expect the order of creation.
+  Task<absl::Status> GivePages(bool is_first_round) {
+    if (is_first_round && !is_open()) held_.emplace();
     std::vector<FoundEdge> in_edges;
     for (const EdgeJob& job : jobs_) GRAPHDB_CO_RETURN_IF_ERROR(GivePage(job, &in_edges));
     // Each of them is a key to read, and to remember.
@@ -178,8 +182,9 @@ class Expansion {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await view_.snapshot.FetchRound(&keys, &found));
       }
       GRAPHDB_CO_RETURN_IF_ERROR(GiveFetched(found, {keys.begin(), keys.end()}, &in_edges));
+      if (!in_edges.empty()) GRAPHDB_CO_RETURN_IF_ERROR(GiveHeld());
     }
-    co_return absl::OkStatus();
+    co_return GiveHeld();
   }
 
  private:
@@ -211,7 +216,21 @@ class Expansion {
 
   absl::Status Give(size_t from, graph::Relationship relationship) {
     if (left_ > 0) --left_;
-    return sink_(from, std::move(relationship));
+    if (!held_.has_value()) return sink_(from, std::move(relationship));
+    held_->push_back({from, std::move(relationship)});
+    return absl::OkStatus();
+  }
+
+  absl::Status GiveHeld() {
+    if (!held_.has_value()) return absl::OkStatus();
+    std::vector<FoundEdge> edges = *std::exchange(held_, std::nullopt);
+    std::ranges::sort(edges, {}, [](const FoundEdge& edge) {
+      return std::pair(edge.from, edge.relationship.id);
+    });
+    for (FoundEdge& edge : edges) {
+      GRAPHDB_RETURN_IF_ERROR(sink_(edge.from, std::move(edge.relationship)));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status GivePage(const EdgeJob& job, std::vector<FoundEdge>* in_edges) {
@@ -260,6 +279,7 @@ class Expansion {
   const RelationshipSink& sink_;
   std::vector<EdgeJob> jobs_;
   size_t left_;  // of the relationships that are enough
+  std::optional<std::vector<FoundEdge>> held_;
 };
 
 // Each round of an expansion visits all of its nodes, so many nodes would take quadratic time.
@@ -291,10 +311,10 @@ AsyncOr<bool> ExpandIn(TransactionView& view, ExpandSpec spec, RelationshipSink 
   }
   Expansion expansion(view, spec, sink);
   if (paged) expansion.Restore(*spec.cursor);
-  while (expansion.is_open() && expansion.left() > 0) {
+  for (bool first = true; expansion.is_open() && expansion.left() > 0; first = false) {
     const size_t page_max = paged ? spec.enough : expansion.left();
     GRAPHDB_CO_RETURN_IF_ERROR(co_await expansion.ScanRound(page_max));
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await expansion.GivePages());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await expansion.GivePages(first));
     if (paged) break;
   }
   if (paged) expansion.Save(spec.cursor.get());
