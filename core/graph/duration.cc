@@ -1,5 +1,6 @@
 #include "core/graph/duration.h"
 
+#include <algorithm>
 #include <cmath>
 
 #include "core/base/status_macros.h"
@@ -15,9 +16,11 @@ absl::Status TooLong() {
   return absl::InvalidArgumentError("the length of a duration is out of range");
 }
 
-// Toward zero, but 0.3 seconds, which is slightly less as a float, are 300,000,000 nanoseconds.
-absl::int128 WholeNanos(long double nanos) {
-  return absl::int128(std::trunc(nanos + std::copysign(1e-3L, nanos)));
+// Toward zero, but 0.95 days, which is slightly less as a float, are 22 hours and 48 minutes.
+// `total` is the amount of which `nanos` is a part, and determines the error of that float.
+absl::int128 WholeNanos(long double nanos, long double total) {
+  const long double error = std::clamp(std::fabs(total) * 0x1p-52L, 1e-3L, 0.5L);
+  return absl::int128(std::trunc(nanos + std::copysign(error, nanos)));
 }
 
 bool Fits(absl::int128 value) { return value >= INT64_MIN && value <= INT64_MAX; }
@@ -32,7 +35,7 @@ absl::StatusOr<Temporal> Scale(const Temporal& duration, long double factor, boo
     if (whole) {
       *part = divides ? *part / absl::int128(factor) : *part * absl::int128(factor);
     } else {
-      *part = WholeNanos(after);
+      *part = WholeNanos(after, after);
     }
   }
   return MakeDuration(sum);
@@ -44,7 +47,8 @@ absl::Status AddAmount(long double amount, const DurationUnit& unit, DurationSum
   const auto nanos = static_cast<long double>(unit.nanos);
   if (!(std::fabs(amount * nanos) < kNanosMax)) return TooLong();
   const long double whole = std::trunc(amount);
-  sum->*unit.part += absl::int128(whole) * unit.nanos + WholeNanos((amount - whole) * nanos);
+  sum->*unit.part +=
+      absl::int128(whole) * unit.nanos + WholeNanos((amount - whole) * nanos, amount * nanos);
   return absl::OkStatus();
 }
 

@@ -232,7 +232,8 @@ absl::StatusOr<Temporal> ParseStoredTemporal(TemporalKind kind, absl::string_vie
 }
 
 absl::StatusOr<Zone> ParseZone(absl::string_view text) {
-  Scanner in(text);
+  const absl::string_view head = text.substr(0, text.find_first_of("+-"));
+  Scanner in(head == "GMT" || head == "UTC" || head == "UT" ? text.substr(head.size()) : text);
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<int32_t> offset, ReadOffset(in));
   if (offset.has_value() && in.ok() && in.done()) return Zone{*offset};
   return NamedZone(text);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/functions.h"
@@ -136,6 +137,28 @@ std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection
   }
   for (SortItem& item : projection.order_by) MoveAggregates(item.expr, with);
   return with;
+}
+
+void AcceptNumbersAsElementIds(Expr& expr) {
+  static constexpr absl::string_view kConversion = "graphdb.asElementId";
+  const bool equality = expr.kind == ExprKind::kComparison && expr.ops.size() == 1 &&
+                        (expr.ops[0] == Op::kEqual || expr.ops[0] == Op::kNotEqual);
+  if (!equality && expr.kind != ExprKind::kIn) return;
+  const auto calls = [](const ExprPtr& side, absl::string_view function) {
+    return side->kind == ExprKind::kFunction && absl::EqualsIgnoreCase(side->name, function);
+  };
+  const bool on_left = calls(expr.args[0], "elementId");
+  if (on_left == calls(expr.args[1], "elementId")) return;
+  ExprPtr& other = expr.args[on_left ? 1 : 0];
+  if (calls(other, kConversion) || other->literal.is_string()) return;
+  auto call = std::make_unique<Expr>();
+  call->kind = ExprKind::kFunction;
+  call->name = std::string(kConversion);
+  call->begin = other->begin;
+  call->end = other->end;
+  call->depth = static_cast<uint16_t>(other->depth + 1);
+  call->args.push_back(std::move(other));
+  other = std::move(call);
 }
 
 }  // namespace graphdb::cypher

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -68,6 +69,7 @@ std::optional<int64_t> IntegerArgument(const Datum& value) {
 
 Datum CoerceToList(Datum value) {
   if (value.is_list() || value.is_null()) return value;
+  if (value.is_bytes()) return Datum::List(ListOfBytes(value.bytes()));
   return Datum::List({std::move(value)});
 }
 

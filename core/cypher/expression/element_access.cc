@@ -15,7 +15,7 @@ namespace {
 // `room` receives a node that is read from the image.
 absl::StatusOr<const graph::Node*> WholeNode(EvalContext& context, const NodeRef& node,
                                              graph::Node* room) {
-  if (node->deleted) return DeletedError("node");
+  if (node->deleted) return room;
   if (node->fetched) return &node->node;
   const std::optional<uint32_t> number = NumberInImage(context, *node);
   if (!number.has_value() || !context.image->node_properties.complete()) {

@@ -73,12 +73,23 @@ Result EvaluateComparison(const Expr& expr, Datum* row, EvalContext& context) {
   return ToDatum(all);
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+bool IsNumericConstant(const Expr& expr) {
+  if (expr.kind == ExprKind::kLiteral) return true;
+  return (expr.kind == ExprKind::kArithmetic || expr.kind == ExprKind::kNegate) &&
+         std::ranges::all_of(expr.args, [](const ExprPtr& arg) { return IsNumericConstant(*arg); });
+}
+
 Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
   const size_t before = context.building;
   GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[0], row, context));
   for (size_t i = 0; i < expr.ops.size(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum right, Evaluate(*expr.args[i + 1], row, context));
     GRAPHDB_ASSIGN_OR_RETURN(value, Arithmetic(expr.ops[i], value, right, context));
+    if (expr.ops[i] == Op::kDivide && right.is_integer() && right.integer() == 0 &&
+        !IsNumericConstant(expr)) {
+      Warn(context, RefusedByNeo4j("a division by the integer 0"));
+    }
     KeepOnly(value, before, context);
   }
   return value;
@@ -97,6 +108,12 @@ Result EvaluateNegate(const Datum& value) {
 
 Result EvaluateIn(const Datum& item, const Datum& list, EvalContext& context) {
   if (list.is_null()) return list;
+  if (list.is_bytes()) {
+    GRAPHDB_RETURN_IF_ERROR(CountCopy(context, list));
+    const std::optional<std::string> byte = BytesOfList({item});
+    if (item.is_null() && !list.bytes().empty()) return item;
+    return Datum::Boolean(byte.has_value() && absl::StrContains(list.bytes(), *byte));
+  }
   if (!list.is_list()) return ToDatum(Equals(item, list));  // it counts as a list of one item
   GRAPHDB_ASSIGN_OR_RETURN(const Ternary found, ListContains(list, item, context));
   return ToDatum(found);
@@ -142,10 +159,7 @@ Result EvaluateHasLabels(const Expr& expr, const Datum& element, EvalContext& co
         PassesLabels(expr, [&](const std::string& name) { return name == type; }));
   }
   if (!element.is_node()) return WrongType("a label predicate takes a node", element);
-  if (element.node()->deleted) {
-    return RuntimeError("EntityNotFound", "DeletedEntityAccess",
-                        "this node was deleted by this statement");
-  }
+  if (element.node()->deleted) return Datum::Boolean(PassesLabelTest(expr, {}));
   if (const std::optional<uint32_t> number = NumberInImage(context, *element.node())) {
     const image::NodeTable& nodes = context.image->nodes;
     return Datum::Boolean(PassesLabelTest(expr, nodes.set(nodes.SetOf(*number)).labels));
@@ -178,6 +192,10 @@ Result EvaluateIndex(const Datum& base, const Datum& index, EvalContext& context
     if (!index.is_integer()) return WrongType("the index of a list is an integer", index);
     const std::optional<size_t> place = PlaceOf(index.integer(), base.list().size());
     return place.has_value() ? base.list()[*place] : Datum();
+  }
+  if (base.is_bytes() && index.is_integer()) {
+    const std::optional<size_t> place = PlaceOf(index.integer(), base.bytes().size());
+    return place.has_value() ? ListOfBytes(base.bytes().substr(*place, 1))[0] : Datum();
   }
   if (!base.is_map() && !base.is_node() && !base.is_relationship()) {
     return WrongType("[...] takes a list, a map, a node or a relationship", base);
@@ -259,6 +277,8 @@ Result EvaluateMap(const Expr& expr, Datum* row, EvalContext& context) {
 Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(const Datum base, Evaluate(*expr.args[0], row, context));
   if (base.is_null()) return base;
+  const bool deleted = base.is_node() ? base.node()->deleted
+                                      : base.is_relationship() && base.relationship()->deleted;
   DatumMap entries;
   size_t bytes = 0;
   if (std::find(expr.args.begin(), expr.args.end(), nullptr) != expr.args.end()) {
@@ -269,7 +289,11 @@ Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context)
   }
   for (size_t i = 1; i < expr.args.size(); ++i) {
     if (expr.args[i] == nullptr) continue;
-    GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(*expr.args[i], row, context));
+    const Expr& entry = *expr.args[i];
+    const bool is_gone =
+        deleted && entry.kind == ExprKind::kProperty && SameExpr(*entry.args[0], *expr.args[0]);
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value,
+                             is_gone ? Result(Datum()) : Evaluate(entry, row, context));
     GRAPHDB_RETURN_IF_ERROR(CountEntry(value, context, &bytes));
     entries[expr.names[i - 1]] = std::move(value);
   }
@@ -429,6 +453,7 @@ Result Dispatch(const Expr& expr, Datum* row, EvalContext& context) {
 absl::StatusOr<Ternary> TruthOfValue(const Datum& value) {
   if (value.is_null()) return Ternary::kUnknown;
   if (value.is_boolean()) return FromBool(value.boolean());
+  if (value.is_list()) return FromBool(!value.list().empty());
   return WrongType("expected a boolean", value);
 }
 

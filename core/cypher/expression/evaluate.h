@@ -19,7 +19,8 @@
 namespace graphdb::cypher {
 
 absl::StatusOr<Datum> Evaluate(const Expr& expr, Datum* row, EvalContext& context);
-// Of a predicate: null is unknown, anything but a boolean a TypeError.
+// Of a predicate: null is unknown, a list is true unless it is empty, and anything else
+// but a boolean is a TypeError.
 absl::StatusOr<Ternary> EvaluatePredicate(const Expr& expr, Datum* row, EvalContext& context);
 
 Ternary CompareWith(Op op, const Datum& left, const Datum& right);

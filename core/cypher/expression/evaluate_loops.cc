@@ -5,6 +5,7 @@
 
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/accumulator.h"
+#include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate_internal.h"
 #include "core/cypher/expression/value_size.h"
 
@@ -18,7 +19,7 @@ absl::StatusOr<std::optional<Datum>> ListOfExpr(const Expr& expr, Datum* row,
                                                 EvalContext& context) {
   GRAPHDB_ASSIGN_OR_RETURN(Datum list, Evaluate(expr, row, context));
   if (list.is_null()) return std::optional<Datum>();
-  if (!list.is_list()) list = Datum::List({std::move(list)});
+  list = CoerceToList(std::move(list));
   GRAPHDB_RETURN_IF_ERROR(CountWork(context, list.list().size()));
   return std::optional<Datum>(std::move(list));
 }

@@ -55,8 +55,6 @@ struct EvalContext {
   // Is told that `list_indexes` and `remembered` grow or shrink, and may refuse the former. The
   // owner may drop both whenever memory is reserved.
   bool (*resize_caches)(void* owner, int64_t bytes) = nullptr;
-  // Is told that a function does not have an option that it was given.
-  void (*ignore_option)(void* owner, absl::string_view call, absl::string_view option) = nullptr;
   void* owner = nullptr;
   // The bytes of the new values of one row that no operator has charged yet, and how many of them
   // `hold` has allowed.
@@ -78,6 +76,10 @@ struct EvalContext {
 
 inline int64_t RealUnixMs(const EvalContext& context) {
   return context.unix_ms + (context.host != nullptr ? context.host->MillisecondsSinceStart() : 0);
+}
+
+inline void Warn(const EvalContext& context, Notification notification) {
+  if (context.host != nullptr) context.host->Notify(std::move(notification));
 }
 
 // 64 random bits.

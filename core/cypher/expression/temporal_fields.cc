@@ -79,6 +79,10 @@ absl::Status ReadField(Kind kind, const std::string& key, const Datum& value, Fi
   const std::string name = absl::AsciiStrToLower(key);
   for (const NumberField& field : kNumberFields) {
     if (field.name != name || !field.applies(kind)) continue;
+    if (value.is_null() && field.member != &Fields::year && field.applies != IsDateTime) {
+      fields->*field.member = field.applies == graph::HasDate ? 1 : 0;
+      return absl::OkStatus();
+    }
     if (!value.is_integer()) {
       return Invalid(key, " must be an integer, not ", WithArticle(value.kind()));
     }

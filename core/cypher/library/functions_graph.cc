@@ -28,6 +28,19 @@ Result ElementIdText(EvalContext& context, const Datum* args, size_t count) {
   return Datum::String(id.ToString());
 }
 
+Result AsElementId(EvalContext& context, const Datum* args, size_t) {
+  const auto converted = [](const Datum& id) {
+    return id.is_integer() ? Datum::String(id.ToString()) : id;
+  };
+  if (!args[0].is_list()) return converted(args[0]);
+  const DatumList& ids = args[0].list();
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, ids.size() * (sizeof(Datum) + kValueOverheadBytes)));
+  DatumList texts;
+  texts.reserve(ids.size());
+  for (const Datum& id : ids) texts.push_back(converted(id));
+  return Datum::List(std::move(texts));
+}
+
 Result Type(EvalContext&, const Datum* args, size_t) {
   if (!args[0].is_relationship()) return BadArgument("type()", args[0]);
   return Datum::String(args[0].relationship()->relationship.type);
@@ -83,6 +96,7 @@ constexpr FunctionSpec kSpecs[] = {
      Id, kOnShards},
     {"Scalar", "elementId(input :: NODE | RELATIONSHIP) :: STRING",
      "The id of a node or relationship, as a string.", ElementIdText, kOnShards},
+    {"", "graphdb.asElementId(ids :: ANY) :: ANY", "", AsElementId, kUnlisted},
     {"List", "labels(input :: NODE) :: LIST<STRING>", "The labels of a node.", Labels, kOnShards},
     {"Scalar", "type(input :: RELATIONSHIP) :: STRING", "The type of a relationship.", Type,
      kOnShards},

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -33,6 +34,7 @@ int64_t CodePoints(const std::string& text) {
 Result Size(EvalContext&, const Datum* args, size_t) {
   if (args[0].is_list()) return Datum::Integer(static_cast<int64_t>(args[0].list().size()));
   if (args[0].is_string()) return Datum::Integer(CodePoints(args[0].string()));
+  if (args[0].is_bytes()) return Datum::Integer(std::ssize(args[0].bytes()));
   return BadArgument("size()", args[0]);
 }
 
@@ -44,6 +46,7 @@ Result IsEmpty(EvalContext&, const Datum* args, size_t) {
   if (args[0].is_list()) return Datum::Boolean(args[0].list().empty());
   if (args[0].is_map()) return Datum::Boolean(args[0].map().empty());
   if (args[0].is_string()) return Datum::Boolean(args[0].string().empty());
+  if (args[0].is_bytes()) return Datum::Boolean(args[0].bytes().empty());
   return BadArgument("isEmpty()", args[0]);
 }
 
@@ -144,15 +147,26 @@ Result ToBoolean(EvalContext&, const Datum* args, size_t) {
   return Datum();
 }
 
-// The whole text as a number, or null.
+// The whole text as a decimal number, or null.
+Datum ParseDecimal(absl::string_view text) {
+  double value = 0;
+  const bool decimal = text.find_first_not_of("0123456789+-.eE") == text.npos;
+  return decimal && absl::SimpleAtod(text, &value) ? Datum::Float(value) : Datum();
+}
+
+// As Java reads a double: with white space around it, and perhaps with the suffix of a literal.
 Datum ParseFloat(absl::string_view text) {
   text = absl::StripAsciiWhitespace(text);
+  const bool has_sign = absl::StartsWith(text, "-") || absl::StartsWith(text, "+");
+  const absl::string_view word = text.substr(has_sign ? 1 : 0);
   double value = 0;
-  // Digits, or what toString() writes: SimpleAtod reads "inf" and hexadecimal numbers as well.
-  const bool decimal = text.find_first_not_of("0123456789+-.eE") == text.npos;
-  const bool written = text == "NaN" || text == "Infinity" || text == "-Infinity";
-  if (text.empty() || !(decimal || written) || !absl::SimpleAtod(text, &value)) return Datum();
-  return Datum::Float(value);
+  if ((word == "NaN" || word == "Infinity") && absl::SimpleAtod(text, &value)) {
+    return Datum::Float(value);
+  }
+  if (!text.empty() && absl::StrContains("fFdD", text.back())) text.remove_suffix(1);
+  const bool hexadecimal = absl::StartsWithIgnoreCase(word, "0x") &&
+                           text.find_first_of("pP") != text.npos && absl::SimpleAtod(text, &value);
+  return hexadecimal ? Datum::Float(value) : ParseDecimal(text);
 }
 
 constexpr double kTwo63 = 9223372036854775808.0;
@@ -167,11 +181,10 @@ Result ToInteger(EvalContext&, const Datum* args, size_t) {
   if (args[0].is_boolean()) return Datum::Integer(args[0].boolean() ? 1 : 0);
   if (args[0].is_float()) return FloatToInteger(args[0].float_value());
   if (!args[0].is_string()) return BadArgument("toInteger()", args[0]);
-  int64_t value = 0;
-  if (absl::SimpleAtoi(absl::StripAsciiWhitespace(args[0].string()), &value)) {
+  const Datum as_float = ParseDecimal(args[0].string());
+  if (int64_t value = 0; !as_float.is_null() && absl::SimpleAtoi(args[0].string(), &value)) {
     return Datum::Integer(value);
   }
-  const Datum as_float = ParseFloat(args[0].string());
   return as_float.is_null() ? as_float : FloatToInteger(as_float.float_value());
 }
 

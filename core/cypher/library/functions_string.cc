@@ -85,6 +85,8 @@ Result Right(EvalContext&, const Datum* args, size_t) {
   return Datum::String(text.substr(at));
 }
 
+Result Split(EvalContext& context, const Datum* args, size_t count);
+
 // At each position, the first delimiter of the list that matches is taken.
 Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList& delimiters) {
   size_t bytes = 0;
@@ -92,6 +94,10 @@ Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList&
     if (delimiter.is_null()) return Datum();
     if (!delimiter.is_string()) return Wrong("split() takes a list of strings as delimiters");
     bytes += 1 + delimiter.string().size() / sizeof(Datum);
+  }
+  if (delimiters.size() == 1) {
+    const Datum args[] = {Datum::String(std::string(text)), delimiters[0]};
+    return Split(context, args, 2);
   }
   DatumList parts;
   for (size_t begin = 0, at = 0; at <= text.size();) {
@@ -126,7 +132,7 @@ Result Split(EvalContext& context, const Datum* args, size_t) {
     size_t end = separator.empty()
                      ? (begin < text.size() ? OffsetOf(text.substr(begin), 1) + begin : text.npos)
                      : FindText(text, separator, begin);
-    if (separator.empty() && begin == text.size()) break;
+    if (separator.empty() && begin == text.size() && begin > 0) break;
     if (end == text.npos) end = text.size() + 1;
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     parts.push_back(Datum::String(std::string(text.substr(begin, end - begin))));

@@ -26,6 +26,11 @@ bool IsInstant(const Datum& value) {
   return value.is_temporal() && !value.temporal().is_duration();
 }
 
+Result Parsed(Kind kind, const std::string& text) {
+  Result value = TemporalResult(graph::ParseTemporal(kind, text));
+  return value.ok() ? value : WithNeo4jCode(value.status(), kNeo4jSyntaxError);
+}
+
 int64_t StatementUnixMs(const EvalContext& context) { return context.unix_ms; }
 int64_t TransactionUnixMs(const EvalContext& context) { return context.transaction_unix_ms; }
 
@@ -36,13 +41,18 @@ Result Clock(EvalContext& context, const Datum* args, size_t count) {
   const int64_t unix_ms = kReadClock(context);
   if (count == 0) return TemporalResult(Now(kKind, unix_ms, {}));
   const DatumMap fields = args[0].is_map() ? args[0].map() : DatumMap{{"timezone", args[0]}};
+  const auto zone = fields.find("timezone");
+  if (zone != fields.end() && zone->second.is_string()) {
+    const absl::Status known = graph::ParseZone(zone->second.string()).status();
+    if (!known.ok()) return WithNeo4jCode(AsArgumentError(known), kNeo4jSyntaxError);
+  }
   return TemporalResult(BuildTemporal(kKind, fields, unix_ms));
 }
 
 template <Kind kKind>
 Result Make(EvalContext& context, const Datum* args, size_t count) {
   if (count == 0 || args[0].is_map()) return Clock<kKind>(context, args, count);
-  if (args[0].is_string()) return TemporalResult(graph::ParseTemporal(kKind, args[0].string()));
+  if (args[0].is_string()) return Parsed(kKind, args[0].string());
   if (!IsInstant(args[0])) return Expected("a string, a map, a date or a time", args[0]);
   const bool both = HasDate(kKind) && HasTime(kKind) && HasTime(args[0].temporal().kind);
   const DatumMap fields = {{both ? "datetime" : HasDate(kKind) ? "date" : "time", args[0]}};
@@ -82,7 +92,7 @@ Result MakeDuration(EvalContext&, const Datum* args, size_t) {
   if (args[0].is_map()) return TemporalResult(BuildDuration(args[0].map()));
   if (args[0].is_duration()) return args[0];
   if (!args[0].is_string()) return Expected("a string or a map", args[0]);
-  return TemporalResult(graph::ParseTemporal(Kind::kDuration, args[0].string()));
+  return Parsed(Kind::kDuration, args[0].string());
 }
 
 template <BetweenUnit kUnit>

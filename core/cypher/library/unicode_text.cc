@@ -46,6 +46,7 @@ std::string ToLowerCase(absl::string_view text) {
 
 absl::string_view TrimText(absl::string_view text, bool front, bool back,
                            std::optional<absl::string_view> characters) {
+  constexpr uint32_t kNextLine = 0x85;  // It is no white space in Java.
   std::set<uint32_t> listed;
   for (absl::string_view rest = characters.value_or(""); !rest.empty();) {
     const CodePoint point = DecodeUtf8(rest);
@@ -54,8 +55,9 @@ absl::string_view TrimText(absl::string_view text, bool front, bool back,
   }
   const auto removed = [&](CodePoint point) {
     if (point.bytes == 0) return false;
-    return characters.has_value() ? listed.count(point.value) > 0
-                                  : u_isUWhiteSpace(static_cast<UChar32>(point.value)) != 0;
+    return characters.has_value()
+               ? listed.count(point.value) > 0
+               : u_isWhitespace(static_cast<UChar32>(point.value)) != 0 && point.value != kNextLine;
   };
   while (front && !text.empty() && removed(DecodeUtf8(text))) {
     text.remove_prefix(DecodeUtf8(text).bytes);

@@ -119,7 +119,8 @@ void WarnOfOtherOptions(EvalContext& context, absl::string_view call, const Datu
                         std::initializer_list<absl::string_view> known) {
   for (const auto& [key, value] : config.map()) {
     if (value.is_null() || std::ranges::find(known, key) != known.end()) continue;
-    if (context.ignore_option != nullptr) context.ignore_option(context.owner, call, key);
+    Warn(context, {"FunctionOptionIgnored", "A function has ignored an option",
+                   absl::StrCat(call, "() ignores the option '", key, "'")});
   }
 }
 

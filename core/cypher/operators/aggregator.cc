@@ -333,6 +333,7 @@ class Deviation {
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Finish() const {
+    if (count_ == 0) return Datum();
     const double divisor = sample_ ? count_ - 1 : count_;
     return Datum::Float(divisor <= 0 ? 0 : std::sqrt(squares_ / divisor));
   }
@@ -377,6 +378,7 @@ class Percentile : private Collect {
     }
     const double rank = fraction_ * (size - 1);
     const auto below = static_cast<size_t>(std::floor(rank));
+    if (rank == std::floor(rank)) return values[below];
     const size_t above = std::min(below + 1, values.size() - 1);
     const double low = values[below].number();
     return Datum::Float(low + (values[above].number() - low) * (rank - std::floor(rank)));

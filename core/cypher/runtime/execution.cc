@@ -113,11 +113,6 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.interrupt = [](void* owner) { return static_cast<ExecutionContext*>(owner)->Interrupt(); };
   eval_.interrupt_at = options_.limits.interrupt_work;
   eval_.writes = writes;
-  eval_.ignore_option = [](void* owner, absl::string_view call, absl::string_view option) {
-    static_cast<ExecutionContext*>(owner)->host().Notify(
-        {"FunctionOptionIgnored", "A function has ignored an option",
-         absl::StrCat(call, "() ignores the option '", option, "'")});
-  };
 }
 
 ExecutionContext::ExecutionContext(const ExecutionContext& statement, ExecuteOptions options)
@@ -333,7 +328,7 @@ size_t ExecutionContext::SwitchTo(size_t profiled) {
 }
 
 absl::Status ExecutionContext::CheckDangling() const {
-  if (dangling.empty()) return absl::OkStatus();
+  if (dangling.empty() || options_.statements_follow) return absl::OkStatus();
   return RuntimeError("ConstraintVerificationFailed", "DeleteConnectedNode",
                       "a node that still has relationships can't be deleted; delete those "
                       "first, or use DETACH DELETE",

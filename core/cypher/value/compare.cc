@@ -73,6 +73,15 @@ bool SamePath(const PathData& a, const PathData& b) {
   return true;
 }
 
+// The smaller map comes first, and of two with one size that whose keys come first.
+int OrderKeys(const DatumMap& a, const DatumMap& b) {
+  if (a.size() != b.size()) return ThreeWay(a.size(), b.size());
+  for (auto x = a.begin(), y = b.begin(); x != a.end(); ++x, ++y) {
+    if (const int c = Sign(x->first.compare(y->first)); c != 0) return c;
+  }
+  return 0;
+}
+
 // The order of two values of kinds that compare, or nothing where it is
 // unknown; NaN is handled by the caller.
 std::optional<int> ComparableOrder(const Datum& a, const Datum& b);
@@ -85,6 +94,15 @@ std::optional<int> CompareLists(const DatumList& a, const DatumList& b) {
     return ComparableOrder(a[i], b[i]);
   }
   return ThreeWay(a.size(), b.size());
+}
+
+std::optional<int> CompareMaps(const DatumMap& a, const DatumMap& b) {
+  if (const int c = OrderKeys(a, b); c != 0) return c;
+  for (auto x = a.begin(), y = b.begin(); x != a.end(); ++x, ++y) {
+    if (Equals(x->second, y->second) != Ternary::kTrue)
+      return ComparableOrder(x->second, y->second);
+  }
+  return 0;
 }
 
 std::optional<int> ComparableOrder(const Datum& a, const Datum& b) {
@@ -102,6 +120,12 @@ std::optional<int> ComparableOrder(const Datum& a, const Datum& b) {
       return Sign(a.bytes().compare(b.bytes()));
     case Datum::Kind::kList:
       return CompareLists(a.list(), b.list());
+    case Datum::Kind::kMap:
+      return CompareMaps(a.map(), b.map());
+    case Datum::Kind::kNode:
+    case Datum::Kind::kRelationship:
+    case Datum::Kind::kPath:
+      return OrderCompare(a, b);
     case Datum::Kind::kTemporal:
       if (a.temporal().kind != b.temporal().kind || a.is_duration()) return std::nullopt;
       return Sign(graph::CompareTemporal(a.temporal(), b.temporal()));
@@ -153,13 +177,11 @@ int OrderPaths(const PathData& a, const PathData& b) {
 }
 
 int OrderMaps(const DatumMap& a, const DatumMap& b) {
-  auto x = a.begin();
-  auto y = b.begin();
-  for (; x != a.end() && y != b.end(); ++x, ++y) {
-    if (const int c = Sign(x->first.compare(y->first)); c != 0) return c;
+  if (const int c = OrderKeys(a, b); c != 0) return c;
+  for (auto x = a.begin(), y = b.begin(); x != a.end(); ++x, ++y) {
     if (const int c = OrderCompare(x->second, y->second); c != 0) return c;
   }
-  return ThreeWay(a.size(), b.size());
+  return 0;
 }
 
 int OrderLists(const DatumList& a, const DatumList& b) {
@@ -209,6 +231,24 @@ void AppendPathKey(const PathData& path, std::string& out) {
 
 }  // namespace
 
+DatumList ListOfBytes(const std::string& bytes) {
+  DatumList items;
+  items.reserve(bytes.size());
+  for (const char byte : bytes) items.push_back(Datum::Integer(static_cast<int8_t>(byte)));
+  return items;
+}
+
+std::optional<std::string> BytesOfList(const DatumList& items) {
+  std::string bytes;
+  for (const Datum& item : items) {
+    const double value = item.is_number() ? item.number() : 0.5;
+    if (!(value >= INT8_MIN && value <= INT8_MAX) || std::trunc(value) != value)
+      return std::nullopt;
+    bytes += static_cast<char>(static_cast<int8_t>(value));
+  }
+  return bytes;
+}
+
 Datum ToDatum(Ternary v) {
   return v == Ternary::kUnknown ? Datum() : Datum::Boolean(v == Ternary::kTrue);
 }
@@ -218,6 +258,11 @@ Ternary Equals(const Datum& a, const Datum& b) {
   if (a.is_number() && b.is_number()) {
     if (IsNan(a) || IsNan(b)) return Ternary::kFalse;
     return FromBool(CompareNumbers(a, b) == 0);
+  }
+  if (a.is_bytes() && b.is_list()) return Equals(b, a);
+  if (a.is_list() && b.is_bytes()) {
+    return a.list().size() == b.bytes().size() ? EqualLists(a.list(), ListOfBytes(b.bytes()))
+                                               : Ternary::kFalse;
   }
   if (a.kind() != b.kind()) return Ternary::kFalse;
   switch (a.kind()) {
@@ -249,7 +294,10 @@ Ternary Equals(const Datum& a, const Datum& b) {
 Ternary Compare(Comparison op, const Datum& a, const Datum& b) {
   if ((IsNan(a) && b.is_number()) || (IsNan(b) && a.is_number())) return Ternary::kFalse;
   const std::optional<int> order = ComparableOrder(a, b);
-  if (!order.has_value()) return Ternary::kUnknown;
+  if (!order.has_value()) {  // Durations and points have no order, but may be equal.
+    const bool or_equal = op == Comparison::kLessEqual || op == Comparison::kGreaterEqual;
+    return or_equal && Equals(a, b) == Ternary::kTrue ? Ternary::kTrue : Ternary::kUnknown;
+  }
   switch (op) {
     case Comparison::kLess:
       return FromBool(*order < 0);
@@ -313,6 +361,10 @@ void AppendGroupKey(const Datum& datum, std::string& out) {
       AppendSized(datum.bytes(), out);
       return;
     case Datum::Kind::kList:
+      if (const std::optional<std::string> bytes = BytesOfList(datum.list())) {
+        out += 'b';
+        return AppendSized(*bytes, out);
+      }
       out += '[';
       AppendFixed(datum.list().size(), out);
       for (const Datum& item : datum.list()) AppendGroupKey(item, out);

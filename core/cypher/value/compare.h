@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/cypher/value/datum.h"
@@ -32,5 +33,9 @@ Ternary Compare(Comparison op, const Datum& a, const Datum& b);
 // Negative, zero or positive.
 int OrderCompare(const Datum& a, const Datum& b);
 void AppendGroupKey(const Datum& datum, std::string& out);
+
+// Bytes are equal to the list of their signed values.
+DatumList ListOfBytes(const std::string& bytes);
+std::optional<std::string> BytesOfList(const DatumList& items);
 
 }  // namespace graphdb::cypher

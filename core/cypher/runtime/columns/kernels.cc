@@ -195,6 +195,9 @@ Result Arithmetic(Op op, const Column& left, const Column& right, size_t rows) {
   if (left.type == Type::kInteger && right.type == Type::kInteger && op != Op::kPower) {
     return IntegerArithmetic(op, left, right, rows);
   }
+  for (size_t row = 0; op == Op::kDivide && right.type == Type::kInteger && row < rows; ++row) {
+    if (!right.IsNull(row) && right.Integer(row) == 0) return {};  // Evaluate warns of it
+  }
   return FloatArithmetic(op, left, right, rows);
 }
 

@@ -6,6 +6,7 @@
 #include "core/base/coding.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
+#include "core/cypher/value/compare.h"
 #include "core/graph/temporal.h"
 
 namespace graphdb::cypher {
@@ -66,8 +67,11 @@ void PutRankedInteger(int64_t value, std::string* key) {
   PutRankedNumber(nearest, exact ? 0 : static_cast<int>(value - static_cast<Wide>(nearest)), key);
 }
 
+// Bytes and the list of their values form one group, but have different places in an order.
+enum class KeyUse : uint8_t { kOrder, kGroup };
+
 // NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-void PutRankedValue(const Datum& value, std::string* key) {
+void PutRankedValue(const Datum& value, KeyUse use, std::string* key) {
   switch (value.kind()) {
     case Datum::Kind::kNull:
       return PutRank(KeyRank::kNull, key);
@@ -97,15 +101,16 @@ void PutRankedValue(const Datum& value, std::string* key) {
         PutRankedNumber(at, 0, key);
       return;
     case Datum::Kind::kList:
+      if (const auto bytes = use == KeyUse::kGroup ? BytesOfList(value.list()) : std::nullopt) {
+        return PutRankedText(KeyRank::kBytes, *bytes, key);
+      }
       PutRank(KeyRank::kList, key);
-      for (const Datum& item : value.list()) PutRankedValue(item, key);
+      for (const Datum& item : value.list()) PutRankedValue(item, use, key);
       break;
     case Datum::Kind::kMap:
-      PutRank(KeyRank::kMap, key);
-      for (const auto& [name, item] : value.map()) {
-        PutRankedText(KeyRank::kString, name, key);
-        PutRankedValue(item, key);
-      }
+      PutRankedWord(KeyRank::kMap, value.map().size(), key);
+      for (const auto& [name, item] : value.map()) PutRankedText(KeyRank::kString, name, key);
+      for (const auto& [name, item] : value.map()) PutRankedValue(item, use, key);
       break;
     case Datum::Kind::kPath:
       PutRankedWord(KeyRank::kPath, value.path().nodes[0]->node.id.value(), key);
@@ -117,7 +122,7 @@ void PutRankedValue(const Datum& value, std::string* key) {
   PutRank(KeyRank::kEnd, key);
 }
 
-void PutRankedCell(const Column& column, size_t row, std::string* key) {
+void PutRankedCell(const Column& column, size_t row, KeyUse use, std::string* key) {
   switch (column.IsNull(row) ? Column::Type::kNull : column.type) {
     case Column::Type::kInteger:
       return PutRankedInteger(column.Integer(row), key);
@@ -130,9 +135,9 @@ void PutRankedCell(const Column& column, size_t row, std::string* key) {
       return PutRankedWord(KeyRank::kRelationship,
                            column.image->relationships.IdOf(column.Number(row)).value(), key);
     case Column::Type::kDatum:
-      return PutRankedValue(column.datums[row], key);
+      return PutRankedValue(column.datums[row], use, key);
     default:
-      return PutRankedValue(column.At(row), key);
+      return PutRankedValue(column.At(row), use, key);
   }
 }
 
@@ -140,7 +145,7 @@ void PutRankedCell(const Column& column, size_t row, std::string* key) {
 
 void AppendOrderKey(const Column& column, size_t row, bool descending, std::string* key) {
   const size_t begin = key->size();
-  PutRankedCell(column, row, key);
+  PutRankedCell(column, row, KeyUse::kOrder, key);
   if (!descending || GRAPHDB_MUTANT("query.spill-descends")) return;
   for (char& byte : absl::MakeSpan(*key).subspan(begin)) byte = static_cast<char>(~byte);
 }
@@ -151,7 +156,7 @@ void GroupKeys::Append(size_t row, std::string* key) {
     Hashed& hashed = hashed_[k];
     if (hashed.value == nullptr || !hashed.value->SharesWith(column.datums[row])) {
       const size_t begin = key->size();
-      PutRankedCell(column, row, key);
+      PutRankedCell(column, row, KeyUse::kGroup, key);
       if (key->size() - begin <= kExactKeyBytesMax) continue;
       const Hash128 hash = KeyedHash128(kGroupHashKey, absl::string_view(*key).substr(begin));
       key->resize(begin);
