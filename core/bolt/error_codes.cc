@@ -155,7 +155,8 @@ std::string FailureMessage(const v1::ErrorInfo& error) {
 
 Failure FailureOf(const v1::ErrorInfo& error) {
   const Code code = CodeOf(error);
-  return {absl::StrCat(kCodePrefix, code.name), FailureMessage(error), code.gql};
+  const absl::string_view name = error.neo4j_code().empty() ? code.name : error.neo4j_code();
+  return {absl::StrCat(kCodePrefix, name), FailureMessage(error), code.gql};
 }
 
 GqlStatus GqlStatusOf(const Failure& failure) {

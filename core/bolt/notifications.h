@@ -3,23 +3,28 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include <set>
+#include <string>
+#include <vector>
+
 #include "core/bolt/packstream.h"
 #include "core/bolt/version.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {
 
-// Every notification of GraphDB is a WARNING of the category GENERIC.
+using Notifications = std::vector<const v1::Notification*>;
+
 struct NotificationFilter {
   bool off = false;
-  bool hides_generic = false;
+  bool only_warnings = false;
+  std::set<std::string> hidden_categories = {};  // only such as GraphDB uses
 
-  bool Shows() const { return !off && !hides_generic; }
   // This filter, with the settings that the options of HELLO, BEGIN or RUN replace.
   NotificationFilter With(const v1::Value& extra) const;
+  // Those of `rows` that pass.
+  Notifications Shown(const v1::QueryRows& rows) const;
 };
-
-using Notifications = google::protobuf::RepeatedPtrField<v1::Notification>;
 
 // Adds one entry to the dictionary of a summary. `had_rows` says whether the result had a row.
 void PackNotifications(const Notifications& notifications, Version version, bool had_columns,

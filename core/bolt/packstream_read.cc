@@ -16,6 +16,17 @@
 namespace graphdb::bolt {
 namespace {
 
+// Go's strings may hold any bytes. As in Neo4j, a replacement character stands for each wrong one.
+std::string WithValidUtf8(absl::string_view text) {
+  std::string valid;
+  while (const std::optional<size_t> wrong = FirstInvalidUtf8(text)) {
+    absl::StrAppend(&valid, text.substr(0, *wrong), "\ufffd");
+    text.remove_prefix(*wrong + 1);
+  }
+  absl::StrAppend(&valid, text);
+  return valid;
+}
+
 using graph::kNanosPerSecond;
 using graph::Temporal;
 using Kind = graph::TemporalKind;
@@ -140,8 +151,7 @@ class Reader {
     if (size > rest_.size()) return Malformed("it ends inside a value");
     if (kind == 0x8) {
       GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view text, Raw(size));
-      if (FirstInvalidUtf8(text).has_value()) return Malformed("a string is not valid UTF-8");
-      out->set_string_value(text.data(), text.size());
+      out->set_string_value(WithValidUtf8(text));
     } else if (kind == 0x9) {
       v1::ListValue* const list = out->mutable_list_value();
       while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(Value(list->add_items(), depth + 1));

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/bolt/notifications.h"
 #include "core/client/error_message.h"
 
 namespace graphdb::bolt {
@@ -49,9 +48,12 @@ void PackPlan(const v1::QueryRows& rows, bool measured, Packer& out) {
   size_t number = 0;
   for (const v1::OperatorProfile& step : rows.profile()) {
     out.Map(measured ? 7 : 4).String("operatorType").String(step.name());
-    out.String("args").Map(2).String("Details").String(step.details());
+    out.String("args").Map(measured ? 5 : 2).String("Details").String(step.details());
     out.String("EstimatedRows").Float(static_cast<double>(step.estimated_rows()));
-    if (measured) {
+    if (measured) {  // cypher-shell reads the first three, and the drivers read the others.
+      out.String("Rows").Integer(static_cast<int64_t>(step.rows()));
+      out.String("DbHits").Integer(static_cast<int64_t>(step.calls()));
+      out.String("Time").Integer(static_cast<int64_t>(step.time_ns()));
       out.String("rows").Integer(static_cast<int64_t>(step.rows()));
       out.String("dbHits").Integer(static_cast<int64_t>(step.calls()));
       out.String("time").Integer(static_cast<int64_t>(step.time_ns()));
@@ -107,8 +109,7 @@ Packer Summary(const Call& result, const SummaryOptions& options) {
   const bool measured = last.statement_kind() != v1::STATEMENT_EXPLAIN;
   const bool has_plan = last.rows().profile_size() > 0;
   const bool has_counters = last.rows().counters().ByteSizeLong() > 0;
-  const Notifications none;
-  const Notifications& shown = options.notifies ? last.rows().notifications() : none;
+  const Notifications shown = options.filter.Shown(last.rows());
   const bool notifies = !shown.empty() || options.version >= kSinceGqlStatuses;
   size_t entries = 3;
   for (const bool present : {has_plan, has_counters, notifies, options.with_bookmark}) {

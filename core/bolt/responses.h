@@ -8,6 +8,7 @@
 
 #include "core/bolt/call.h"
 #include "core/bolt/error_codes.h"
+#include "core/bolt/notifications.h"
 #include "core/bolt/packstream.h"
 #include "core/bolt/version.h"
 #include "proto/client.pb.h"
@@ -31,7 +32,7 @@ struct SummaryOptions {
   std::string database;
   int64_t elapsed_ms = 0;
   bool with_bookmark = false;  // only an auto-commit transaction has one here
-  bool notifies = true;
+  NotificationFilter filter = {};
 };
 // What follows the last record. Requires the last response, or a running read.
 Packer Summary(const Call& result, const SummaryOptions& options);

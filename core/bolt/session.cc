@@ -287,6 +287,9 @@ bool Session::Fail(const v1::ErrorInfo& error) {
   if (cause.reason() == v1::OUTCOME_UNKNOWN && !may_have_effect) {
     cause.set_reason(v1::UNAVAILABLE_SHARD);
   }
+  if (cause.reason() == v1::TIMED_OUT && has_own_timeout_) {
+    cause.set_neo4j_code("ClientError.Transaction.TransactionTimedOutClientConfiguration");
+  }
   const Failure failure = FailureOf(cause);
   if (error.reason() == v1::NOT_LOGGED_IN) state_ = State::kLoggedOut;
   return Fail(failure);

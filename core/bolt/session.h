@@ -138,6 +138,7 @@ class Session : public std::enable_shared_from_this<Session> {
   // Of the current transaction or auto-commit statement.
   std::string database_;
   NotificationFilter filter_;
+  bool has_own_timeout_ = false;  // the client has given the transaction one
 
   std::deque<Received> queue_;
   size_t resets_queued_ = 0;

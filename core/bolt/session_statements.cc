@@ -26,6 +26,7 @@ std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientReques
   request->set_timeout_ms(
       static_cast<uint32_t>(timeout > 0 ? std::min(timeout, most) : kTimeoutMsMax));
   if (request->has_query()) request->mutable_query()->set_timeout_per_batch(timeout <= 0);
+  has_own_timeout_ = timeout > 0;
   request->set_session(options_.id);
   filter_ = filter_of_hello_.With(extra);
   request->set_sequence(++sequence_);
@@ -34,7 +35,9 @@ std::optional<Failure> Session::Prepare(const v1::Value& extra, v1::ClientReques
   const bool read_only = Entry(extra, "mode").string_value() == "r";
   if (request->has_query()) request->mutable_query()->set_read_only(read_only);
   if (request->has_begin()) request->mutable_begin()->set_read_only(read_only);
-  const v1::Value& at = Entry(Entry(extra, "tx_metadata"), kAtKey);
+  const v1::Value& metadata = Entry(extra, "tx_metadata");
+  if (metadata.has_map_value()) *request->mutable_metadata() = metadata.map_value();
+  const v1::Value& at = Entry(metadata, kAtKey);
   if (at.kind_case() != v1::Value::KIND_NOT_SET) {
     request->set_at(at.has_int_value() ? absl::StrCat(at.int_value()) : at.string_value());
     if (request->at().empty()) {
@@ -151,6 +154,7 @@ bool Session::Run(Message& message) {
     } else {
       if (const auto failure = Prepare(message.fields[2], &request)) return Fail(*failure);
     }
+    query->set_advise(!filter_.off);
     query->set_administrative_only(database_ == "system");
     if (!transaction_.has_value() && !query->read_only()) KeepForRetry(request);
     progress_.began = host_.Now();
@@ -203,7 +207,7 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
                                  .database = database_,
                                  .elapsed_ms = (host_.Now() - progress_.began).milliseconds(),
                                  .with_bookmark = !transaction_.has_value(),
-                                 .notifies = filter_.Shows()}));
+                                 .filter = filter_}));
 }
 
 bool Session::Abandon() {

@@ -149,6 +149,9 @@ class PageHost final : public ExecutionHost {
 
   Task<absl::Status> Yield() override { co_return Spend(1, &yields_left_); }
   absl::Status Interrupt(uint64_t work) override { return Spend(work, &work_left_); }
+  void Notify(Notification) override { warned_ = true; }
+  // An output has no place for a warning, so the gateway then processes the page.
+  bool warned() const { return warned_; }
 
  private:
   static absl::Status Spend(uint64_t amount, uint64_t* left) {
@@ -159,6 +162,7 @@ class PageHost final : public ExecutionHost {
 
   uint64_t work_left_;
   uint64_t yields_left_;
+  bool warned_ = false;
 };
 
 std::string Unprocessed(const DatumList& nodes) {
@@ -201,7 +205,7 @@ absl::StatusOr<std::string> RunOnPage(absl::string_view program, std::vector<gra
   Spawn(Execute(*plan, *std::move(parameters), page_graph, sink, host.Options()),
         [&succeeded](const absl::StatusOr<QuerySummary>& summary) { succeeded = summary.ok(); });
   if (page_graph.used()) return Malformed("it uses the graph");
-  return succeeded ? sink.rows.SerializeAsString() : Unprocessed(page.list());
+  return succeeded && !host.warned() ? sink.rows.SerializeAsString() : Unprocessed(page.list());
 }
 
 }  // namespace

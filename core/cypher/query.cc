@@ -113,6 +113,7 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   int lines = 0;
   Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;
+  plan->advice_ = analysis.advice;
   plan->is_write_ = analysis.writes;
   plan->has_inner_transactions_ = analysis.inner_transactions && !plan->statement_->explain;
   plan->reads_files_ = analysis.reads_files;

@@ -189,7 +189,8 @@ txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
   absl::StatusOr<cypher::QuerySummary> summary =
       co_await cypher::Execute(plan, inputs.parameters, *graph, sink, std::move(options));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));
-  host_.notifications().AppendTo(&results.tail());  // a read whose rows are discarded has them, too
+  // A read whose rows are discarded has them, too.
+  host_.notifications().AppendTo(plan_.text(), &results.tail());
   GRAPHDB_CO_RETURN_IF_ERROR(summary.status());
   const bool has_remark = choice != nullptr && plan_.profile();
   AddSummary(*std::move(summary), has_remark ? choice->Remark() : "", &results.tail());

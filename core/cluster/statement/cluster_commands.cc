@@ -1,4 +1,5 @@
 // SHOW TRANSACTIONS and TERMINATE TRANSACTION: asks the registries of the nodes.
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -7,13 +8,15 @@
 #include "core/cluster/api/batch_report.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/statement/registry.h"
+#include "core/cypher/api/datum_proto.h"
 
 namespace graphdb::cluster::statement {
 namespace {
 
 class Commands final : public cypher::TransactionCommands {
  public:
-  explicit Commands(const control::Context& context) : context_(context) {}
+  Commands(const control::Context& context, Statement& statement)
+      : context_(context), statement_(statement) {}
 
   txn::AsyncOr<std::vector<cypher::StatementInfo>> List() override {
     v1::NodeRequest request;
@@ -30,6 +33,7 @@ class Commands final : public cypher::TransactionCommands {
                        running.status(), running.started_unix_ms(), running.elapsed_ms(),
                        running.memory_bytes(), running.conflicts(), running.waiting_for(),
                        running.user()});
+        all.back().metadata = MapOf(running.metadata()).value_or(cypher::DatumMap());
         if (running.has_batches()) all.back().progress = DescribeBatches(running.batches());
       }
     }
@@ -51,7 +55,25 @@ class Commands final : public cypher::TransactionCommands {
                                                   answer.status().message()));
   }
 
+  txn::AsyncOr<cypher::DatumMap> Metadata(std::optional<cypher::DatumMap> replacement) override {
+    if (!replacement.has_value()) co_return MapOf(statement_.metadata());
+    v1::Value value;
+    cypher::ToProto(cypher::Datum::Map(*std::move(replacement)), &value);
+    if (value.map_value().ByteSizeLong() > kMetadataBytesMax) {
+      co_return cypher::LimitError(
+          "txn.metadata_bytes_max",
+          absl::StrCat("the metadata of a transaction may take ", kMetadataBytesMax, " bytes"));
+    }
+    absl::StatusOr<cypher::DatumMap> checked = MapOf(value.map_value());
+    if (checked.ok()) statement_.metadata() = value.map_value();
+    co_return checked;
+  }
+
  private:
+  static absl::StatusOr<cypher::DatumMap> MapOf(const v1::MapValue& metadata) {
+    return cypher::ParametersFromProto(metadata, kMetadataDepthMax);
+  }
+
   NodeId OwnerOf(const std::string& id) const {
     const std::string prefix = id.substr(0, id.rfind('-') + 1);
     for (uint32_t node = 0; node < context_.options.peers.size(); ++node) {
@@ -61,12 +83,14 @@ class Commands final : public cypher::TransactionCommands {
   }
 
   const control::Context& context_;
+  Statement& statement_;
 };
 
 }  // namespace
 
-std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context) {
-  return std::make_unique<Commands>(context);
+std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context,
+                                                             Statement& statement) {
+  return std::make_unique<Commands>(context, statement);
 }
 
 }  // namespace graphdb::cluster::statement

@@ -6,6 +6,7 @@
 #include "core/cluster/control/catalog_cache.h"
 #include "core/cluster/read_cache/image_cache.h"
 #include "core/cluster/statement/driving_reads.h"
+#include "core/cluster/statement/known_names.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
@@ -68,8 +69,9 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
       open_(std::make_unique<statement::OpenTransactions>(env, transactions_)),
       driving_(std::make_unique<statement::DrivingReads>(
           shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
+      known_names_(std::make_unique<statement::KnownNames>(transactions_)),
       services_(std::make_unique<statement::Services>(statement::Services{
-          transactions_, *driving_, registry_->memory_queue(), env.csv_files})) {}
+          transactions_, *driving_, registry_->memory_queue(), *known_names_, env.csv_files})) {}
 
 Gateway::~Gateway() = default;
 
@@ -255,7 +257,7 @@ statement::Query Gateway::Admit(statement::Statement& statement, v1::ClientReque
     if (identity.session == 0) identity.session = inputs->start.random.Next();
     query.means.commands = std::make_unique<statement::Attempt::Commands>(
         statement::Attempt::Commands{make_schema_commands_(*cluster_, std::move(identity)),
-                                     statement::ClusterCommands(*cluster_),
+                                     statement::ClusterCommands(*cluster_, statement),
                                      statement::DescribeServer(*cluster_, std::move(user))});
   }
   if (statement_listener_) statement_listener_(query.request.query(), inputs->start);

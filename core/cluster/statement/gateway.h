@@ -40,6 +40,7 @@ class ImageCache;
 }
 namespace statement {
 class DrivingReads;
+class KnownNames;
 class OpenTransactions;
 struct Query;
 class Registry;
@@ -99,6 +100,7 @@ class Gateway {
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
   const std::unique_ptr<statement::DrivingReads> driving_;
+  const std::unique_ptr<statement::KnownNames> known_names_;
   const std::unique_ptr<const statement::Services> services_;
   const control::Context* cluster_ = nullptr;
   MakeSchemaCommands make_schema_commands_ = nullptr;

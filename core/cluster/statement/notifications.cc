@@ -30,12 +30,17 @@ void Notifications::Add(cypher::Notification notification) {
                                kNotificationsMax, ")")};
 }
 
-void Notifications::AppendTo(v1::QueryRows* rows) const {
+void Notifications::AppendTo(absl::string_view text, v1::QueryRows* rows) const {
   for (const cypher::Notification& notification : kept_) {
     v1::Notification* const out = rows->add_notifications();
     out->set_code(notification.code);
     out->set_title(notification.title);
     out->set_description(notification.description);
+    if (notification.offset > text.size()) continue;
+    const cypher::TextPosition position = cypher::PositionAt(text, notification.offset);
+    out->set_line(position.line);
+    out->set_column(position.column);
+    out->set_offset(position.offset);
   }
 }
 

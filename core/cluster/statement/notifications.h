@@ -22,7 +22,8 @@ inline constexpr size_t kNotificationBytesMax = 1000;  // query.notification_byt
 class Notifications {
  public:
   void Add(cypher::Notification notification);
-  void AppendTo(v1::QueryRows* rows) const;
+  // `text` is that of the statement.
+  void AppendTo(absl::string_view text, v1::QueryRows* rows) const;
 
  private:
   std::vector<cypher::Notification> kept_;

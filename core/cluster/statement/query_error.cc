@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/cluster/api/client_call.h"
+#include "core/cypher/api/datum_proto.h"
 #include "core/cypher/value/error.h"
 #include "core/txn/client/batch_executor.h"
 
@@ -18,6 +19,7 @@ v1::ClientResponse QueryError(const absl::Status& status, absl::string_view text
     const cypher::Error error = cypher::ErrorOf(rendered).value_or(cypher::Error());
     response.mutable_error()->set_error_type(error.type);
     response.mutable_error()->set_error_detail(error.detail);
+    response.mutable_error()->set_neo4j_code(error.neo4j_code);
     return response;
   }
   v1::ClientResponse response;

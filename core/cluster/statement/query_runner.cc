@@ -1,11 +1,13 @@
 #include "core/cluster/statement/query_runner.h"
 
 #include <utility>
+#include <vector>
 
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/statement/drivers.h"
+#include "core/cluster/statement/known_names.h"
 #include "core/cluster/statement/query_error.h"
 #include "core/cypher/api/datum_proto.h"
 #include "core/txn/client/batch_executor.h"
@@ -45,7 +47,8 @@ txn::AsyncOr<v1::ClientResponse> Drive(Statement& statement, Query& query,
   const v1::QueryRequest& asked = query.request.query();
   query.inputs->plan_as_profile = query.inputs->plan->explain() && asked.plan_as_profile();
   query.inputs->on_system_database = asked.administrative_only();
-  InputsRef inputs = std::move(query.inputs);
+  query.inputs->statements_follow = steps != nullptr;
+  InputsRef inputs = query.inputs;
   Attempt::Means means = std::move(query.means);
   means.waits_for_memory = true;
   txn::RunRequest how = RunRequestOf(query.request, statement);
@@ -55,6 +58,24 @@ txn::AsyncOr<v1::ClientResponse> Drive(Statement& statement, Query& query,
     return RunExplicitStep(statement, std::move(inputs), std::move(means), *steps);
   const auto driver = statement.in_batches() ? RunBatches : RunAutoCommit;
   return driver(statement, std::move(inputs), std::move(means), std::move(how));
+}
+
+// A transaction's own writes, and the past, may have names that the present graph lacks.
+Task<void> Advise(const Query& query, const TransactionSteps* steps, v1::QueryRows* rows) {
+  const cypher::Plan& plan = *query.inputs->plan;
+  Notifications advice;
+  for (const cypher::Notification& each : plan.advice().notifications) advice.Add(each);
+  const bool reads_present =
+      steps != nullptr
+          ? !steps->transaction().has_writes() && !steps->transaction().reads_the_past()
+          : query.request.at().empty() && query.request.routing().read_at() == 0;
+  if (reads_present) {
+    KnownNames& known = query.inputs->services.known_names;
+    const std::vector<cypher::Notification> warnings =
+        co_await known.WarnOfUnknown(plan.advice().names);
+    for (const cypher::Notification& each : warnings) advice.Add(each);
+  }
+  advice.AppendTo(plan.text(), rows);
 }
 
 }  // namespace
@@ -87,6 +108,7 @@ Task<v1::ClientResponse> RunQuery(Statement& statement, Query query, Transaction
   const absl::Status taken = co_await TakeParameters(statement, &asked, query.inputs.get(), steps);
   if (!taken.ok()) co_return QueryError(taken, asked.text());
   absl::StatusOr<v1::ClientResponse> last = co_await Drive(statement, query, steps);
+  if (last.ok() && asked.advise()) co_await Advise(query, steps, last->mutable_rows());
   if (last.ok()) co_return *std::move(last);
   v1::ClientResponse error = QueryError(last.status(), asked.text());
   co_return statement.has_partial_effect() ? PartiallyApplied(std::move(error)) : std::move(error);

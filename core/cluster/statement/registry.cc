@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cypher/api/datum_proto.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -58,6 +59,10 @@ Registry::Registry(const NodeOptions& options, env::Env& env)
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
   client.number = ++last_number_;
   client.text = request.has_begin() ? "BEGIN" : Shortened(request.query().text());
+  if (request.has_metadata() && request.metadata().ByteSizeLong() <= kMetadataBytesMax &&
+      cypher::ParametersFromProto(request.metadata(), kMetadataDepthMax).ok()) {
+    client.metadata = request.metadata();
+  }
   const auto entry = std::make_shared<Entry>(env_, budget_, gate_, options_, std::move(client));
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();
@@ -264,6 +269,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
     v1::RunningStatement* const shown = list.add_statements();
     shown->set_id(IdOf(*entry));
     shown->set_text(entry->statement.text());
+    *shown->mutable_metadata() = entry->statement.metadata();
     shown->set_user(entry->statement.user());
     shown->set_status(StatusOf(entry->statement));
     shown->set_started_unix_ms(now_unix_ms - elapsed_ms);

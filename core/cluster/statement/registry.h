@@ -28,6 +28,10 @@ struct Context;
 
 namespace graphdb::cluster::statement {
 
+inline constexpr size_t kMetadataBytesMax = 16u << 10;  // txn.metadata_bytes_max
+// Deeper metadata would keep another node from decoding the whole list of statements.
+inline constexpr uint32_t kMetadataDepthMax = 16;
+
 // query.shown_text_bytes_max: of a statement in the log and in SHOW TRANSACTIONS.
 inline constexpr size_t kShownTextBytesMax = 1000;
 
@@ -98,7 +102,8 @@ class Registry {
 };
 
 // SHOW TRANSACTIONS and TERMINATE TRANSACTION over all nodes. `context` outlives the result.
-std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context);
+std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context,
+                                                             Statement& statement);
 
 // The ids of a node's statements begin with this.
 std::string IdPrefix(const std::string& node);

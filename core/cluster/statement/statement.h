@@ -44,6 +44,7 @@ class Statement {
     bool wants_progress = false;
     uint64_t number = 0;    // rises with each request of the node
     std::string text = {};  // shortened
+    v1::MapValue metadata = {};
   };
 
   class Hop {
@@ -79,6 +80,8 @@ class Statement {
 
   uint64_t number() const { return client_.number; }
   const std::string& text() const { return client_.text; }
+  // That of its transaction. Only on the loop.
+  v1::MapValue& metadata() { return (holder_ != nullptr ? holder_ : this)->client_.metadata; }
 
   // Runs a job of the statement on a worker.
   void RunJob(const char* kind, env::Workers::Job work, env::Workers::Job done);

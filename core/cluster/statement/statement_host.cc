@@ -41,6 +41,7 @@ cypher::ExecuteOptions StatementHost::BeginExecution() {
   options.transaction_unix_ms = inputs_->start.transaction_unix_ms;
   options.plan_as_profile = inputs_->plan_as_profile;
   options.on_system_database = inputs_->on_system_database;
+  options.statements_follow = inputs_->statements_follow;
   return options;
 }
 

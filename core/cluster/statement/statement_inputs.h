@@ -13,6 +13,7 @@
 namespace graphdb::cluster::statement {
 
 class DrivingReads;
+class KnownNames;
 class MemoryQueue;
 
 // The parts of the gateway that statements use. They outlive every request.
@@ -20,6 +21,7 @@ struct Services {
   txn::TransactionManager& transactions;
   DrivingReads& driving_reads;
   MemoryQueue& memory_queue;
+  KnownNames& known_names;
   env::CsvFiles* csv_files;  // may be null
 };
 
@@ -33,9 +35,10 @@ struct StatementInputs {
   std::shared_ptr<const graph::Catalog> catalog = {};  // for the statements of procedures
   cypher::DatumMap parameters = {};
   size_t request_bytes = 0;  // of the text and the parameters, in an open transaction
-  // These two are as in cypher::ExecuteOptions.
+  // These three are as in cypher::ExecuteOptions.
   bool plan_as_profile = false;
   bool on_system_database = false;
+  bool statements_follow = false;
 };
 
 using InputsRef = std::shared_ptr<const StatementInputs>;

@@ -232,6 +232,10 @@ class WorkerTransactionCommands final : public cypher::TransactionCommands {
     co_await statement_.ToLoop();
     co_return co_await inner_.Terminate(std::move(id));
   }
+  AsyncOr<cypher::DatumMap> Metadata(std::optional<cypher::DatumMap> replacement) override {
+    co_await statement_.ToLoop();
+    co_return co_await inner_.Metadata(std::move(replacement));
+  }
 
  private:
   Statement& statement_;

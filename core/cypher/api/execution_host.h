@@ -25,7 +25,13 @@ struct Notification {
   std::string code;
   std::string title;
   std::string description;
+  uint32_t offset = kNoOffset;  // in the statement's text
 };
+
+// For what GraphDB runs, because earlier releases did, although Neo4j fails.
+inline Notification RefusedByNeo4j(const std::string& what, uint32_t offset = kNoOffset) {
+  return {"RefusedByNeo4j", "Neo4j would refuse this statement", "Neo4j refuses " + what, offset};
+}
 
 using InnerBody = std::function<Task<absl::Status>(txn::GraphTransaction&)>;
 

@@ -31,6 +31,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/cypher/api/advice.h"
 #include "core/cypher/api/execution_host.h"
 #include "core/cypher/api/server_info.h"
 #include "core/cypher/api/system_commands.h"
@@ -118,6 +119,7 @@ class Plan {
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   const Explained& explained() const { return explained_; }  // requires explain()
+  const Advice& advice() const { return advice_; }
   // One line per operator, the result first, inputs indented.
   std::string Describe() const;
 
@@ -133,6 +135,7 @@ class Plan {
   std::unique_ptr<PlanNode> root_;
   std::vector<std::string> columns_;
   Explained explained_;
+  Advice advice_;
   bool is_write_ = false;
   bool has_inner_transactions_ = false;
   bool reads_files_ = false;
@@ -214,6 +217,9 @@ struct ExecuteOptions {
   // The procedures on the graph do nothing. The caller refuses a plan that uses the graph
   // otherwise.
   bool on_system_database = false;
+  // Further statements of the transaction may delete the relationships of a deleted node, so only
+  // its commit refuses those that remain.
+  bool statements_follow = false;
 };
 
 // What one operator did under PROFILE. The fields are those of v1::OperatorProfile.

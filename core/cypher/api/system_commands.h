@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cypher/value/datum.h"
 #include "core/env/time.h"
 #include "core/graph/schema.h"
 #include "core/txn/client/graph_transaction.h"
@@ -57,6 +58,7 @@ struct StatementInfo {
   std::string waiting_for = {};  // empty unless another transaction blocks it
   std::string user = {};         // empty if the database has no users
   std::string progress = {};     // empty unless it runs in batches
+  DatumMap metadata = {};
 };
 
 struct Termination {
@@ -70,6 +72,8 @@ class TransactionCommands {
   // The statements that are running on any node that answers.
   virtual txn::AsyncOr<std::vector<StatementInfo>> List() = 0;
   virtual txn::AsyncOr<Termination> Terminate(std::string id) = 0;
+  // Returns the metadata of the statement's own transaction, after replacing it if that is asked.
+  virtual txn::AsyncOr<DatumMap> Metadata(std::optional<DatumMap> replacement) = 0;
 };
 
 }  // namespace graphdb::cypher

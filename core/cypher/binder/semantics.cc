@@ -48,6 +48,7 @@ absl::StatusOr<Analysis> Analyzer::Run() {
   if (analysis_.writes || analysis_.reads_files) analysis_.uses_graph = true;
   if (analysis_.is_system || statement_.explain)
     analysis_.is_repeatable = analysis_.reads_repeat = false;
+  if (analysis_.has_updates) analysis_.advice.names.clear();  // it may be about to create them
   return std::move(analysis_);
 }
 
@@ -147,6 +148,7 @@ absl::Status Analyzer::AnalyzeClause(Clause& clause, bool only) {
 }
 
 absl::Status Analyzer::Visit(MatchClause& match) {
+  advisor_.NoteMatch(match);
   if (match.optional) {
     GRAPHDB_ASSIGN_OR_RETURN(match.row_slot, NewSlot(match.paths[0].begin));
   }

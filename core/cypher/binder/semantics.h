@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/cypher/api/advice.h"
 #include "core/cypher/api/procedures.h"
 #include "core/cypher/parser/ast.h"
 #include "core/cypher/value/limits.h"
@@ -44,6 +45,7 @@ struct Analysis {
   // What it reads does not depend on chance, on the time or on the order of rows, except for the
   // nodes that a final SKIP or LIMIT lets it return.
   bool reads_repeat = true;
+  Advice advice;
 };
 
 absl::StatusOr<Analysis> Analyze(Statement& statement, const Limits& limits,

@@ -125,6 +125,7 @@ Analyzer::TypeOr Analyzer::Check(Expr& expr) {
 }
 
 Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
+  AcceptNumbersAsElementIds(expr);
   switch (expr.kind) {
     case ExprKind::kLiteral:
       return TypeOf(Bit(expr.literal.kind()));
@@ -202,6 +203,7 @@ Analyzer::TypeOr Analyzer::CheckOperand(Expr& expr) {
   if (expr.kind == ExprKind::kHasLabels) {
     GRAPHDB_RETURN_IF_ERROR(
         Require(first, kNodeBit | kRelationshipBit, *expr.args[0], "a node or a relationship"));
+    advisor_.NoteAccess(expr, first);
     return kBooleanOrNull;
   }
   GRAPHDB_ASSIGN_OR_RETURN(const StaticType list, Check(*expr.args[1]));
@@ -258,6 +260,7 @@ Analyzer::TypeOr Analyzer::CheckVariable(Expr& expr) {
 
 Analyzer::TypeOr Analyzer::CheckProperty(Expr& expr) {
   GRAPHDB_ASSIGN_OR_RETURN(const StaticType base, Check(*expr.args[0]));
+  advisor_.NoteAccess(expr, base);
   if (base.Admits(kMapBit | kNodeBit | kRelationshipBit | kTemporalBit | kPointBit)) {
     return StaticType();
   }
@@ -331,6 +334,9 @@ Analyzer::TypeOr Analyzer::CheckFunction(Expr& expr) {
     return SyntaxError(
         "UnexpectedSyntax", expr.begin,
         absl::StrCat("DISTINCT is for aggregating functions, ", expr.name, "() is none"));
+  }
+  if (spec.name == "exists") {
+    advisor_.Add(RefusedByNeo4j("exists() of a value; write IS NOT NULL", expr.begin));
   }
   if (spec.makes_elements) analysis_.makes_elements = true;
   if (inside_aggregate_ && spec.random && !spec.binds) {

@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/cypher/api/procedures.h"
+#include "core/cypher/binder/advice.h"
 #include "core/cypher/binder/semantics.h"
 #include "core/cypher/expression/signature.h"
 #include "core/cypher/parser/ast.h"
@@ -160,6 +161,7 @@ class Analyzer {
   const Limits& limits_;
   const ProcedureRegistry* const procedures_;
   Analysis analysis_;
+  Advisor advisor_{statement_.text, &analysis_.advice};
   Scope scope_;
   int layout_ = 0;
   int clause_number_ = 0;
@@ -196,6 +198,9 @@ bool HoldsPattern(const Expr& expr);
 // For a matched path whose elements have their slots: properties that hold patterns become
 // conditions, and the condition of a hop of variable length applies to each of its relationships.
 void MoveConditionsToWhere(PathPattern& path);
+// If the expression compares elementId() with another value, an integer there counts as its text.
+// Spring Data sends element ids that look like numbers back as integers.
+void AcceptNumbersAsElementIds(Expr& expr);
 // Replaces each value that holds a pattern by a variable, and returns the clauses that bind those.
 std::vector<UnwindClause> HoistPatterns(PathPattern& merged);
 // If a column has both an aggregation and a pattern: the WITH that must come before `projection`,

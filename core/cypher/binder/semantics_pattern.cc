@@ -35,6 +35,7 @@ absl::Status CheckWritten(const Element& element) {
 
 absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
+  advisor_.NotePath(path);
   analysis_.uses_graph = true;
   if (!alone) analysis_.matches_relationships = true;
   // One of several shortest paths, and a list of matches, depend on the order of the search.

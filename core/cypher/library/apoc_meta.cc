@@ -464,6 +464,9 @@ constexpr BuiltinProcedure kApocMetaProcedures[] = {
      "As apoc.meta.graph, but a type connects each label at which it starts with each at which it "
      "ends.",
      MetaGraph<false>, kYieldsVirtual},
+    {"apoc.meta.subGraph(config :: MAP) :: (nodes :: LIST<NODE>, relationships :: "
+     "LIST<RELATIONSHIP>)",
+     ProcedureMode::kRead, "The same as apoc.meta.graph.", MetaGraph<true>, kYieldsVirtual},
     {"apoc.meta.nodeTypeProperties(config = {} :: MAP) :: (nodeType :: STRING, nodeLabels :: "
      "LIST<STRING>, propertyName :: STRING, propertyTypes :: LIST<STRING>, mandatory :: BOOLEAN, "
      "propertyObservations :: INTEGER, totalObservations :: INTEGER)",

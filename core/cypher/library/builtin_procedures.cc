@@ -7,11 +7,11 @@ namespace graphdb::cypher {
 namespace {
 
 using Part = absl::Span<const BuiltinProcedure> (*)();
-constexpr Part kParts[] = {DbProcedures,         FullTextProcedures,      VectorProcedures,
-                           ApocCreateProcedures, ApocCypherProcedures,    ApocLoadProcedures,
-                           ApocMetaProcedures,   ApocPathProcedures,      ApocRefactorProcedures,
-                           ApocSchemaProcedures, ApocStatementProcedures, ApocTreeProcedures,
-                           ApocUtilProcedures,   ApocPeriodicProcedures,  ApocRenameProcedures};
+constexpr Part kParts[] = {
+    DbProcedures,         HousekeepingProcedures, FullTextProcedures,     VectorProcedures,
+    ApocCreateProcedures, ApocCypherProcedures,   ApocLoadProcedures,     ApocMetaProcedures,
+    ApocPathProcedures,   ApocRefactorProcedures, ApocSchemaProcedures,   ApocStatementProcedures,
+    ApocTreeProcedures,   ApocUtilProcedures,     ApocPeriodicProcedures, ApocRenameProcedures};
 
 }  // namespace
 

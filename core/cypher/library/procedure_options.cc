@@ -27,6 +27,7 @@ constexpr ObeyedOptions kObeyedOptions[] = {
     {"apoc.meta.", "includeLabels excludeLabels includeRels excludeRels labels rels excludes"},
     {"apoc.meta.data", "sample maxRels=-1"},
     {"apoc.meta.graph", "sample=-1 maxRels=-1"},
+    {"apoc.meta.subGraph", "sample=-1 maxRels=-1"},
     {"apoc.meta.nodeTypeProperties", "sample maxRels"},
     {"apoc.meta.relTypeProperties", "sample maxRels"},
     {"apoc.meta.schema", "sample maxRels=-1"},

@@ -7,6 +7,7 @@
 namespace graphdb::cypher {
 
 absl::Span<const BuiltinProcedure> DbProcedures();
+absl::Span<const BuiltinProcedure> HousekeepingProcedures();
 absl::Span<const BuiltinProcedure> FullTextProcedures();
 absl::Span<const BuiltinProcedure> VectorProcedures();
 absl::Span<const BuiltinProcedure> ApocCreateProcedures();

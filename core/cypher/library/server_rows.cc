@@ -137,6 +137,7 @@ DatumMap TransactionRow(const StatementInfo& statement) {
           {"connectionId", Text("")},
           {"clientAddress", Text("")},
           {"username", Text(statement.user)},
+          {"metaData", Datum::Map(statement.metadata)},
           {"node", Text(statement.node)},
           {"currentQuery", Text(statement.text)},
           {"status", Text(statement.status)},

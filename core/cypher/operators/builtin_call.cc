@@ -98,8 +98,10 @@ txn::AsyncOr<std::vector<DatumList>> BuiltinCall::Call(DatumList arguments) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, 1, [this](size_t) { return Bind(); }));
   WarnOfIgnoredOptions(*this, procedure_.signature);
   Task<absl::Status> body = procedure_.body != nullptr ? procedure_.body(*this) : RunQuery();
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await std::move(body));
-  co_return co_await More();
+  const absl::Status status = co_await std::move(body);
+  if (status.ok()) co_return co_await More();
+  const bool refuses_argument = ErrorOf(status).value_or(Error()).type == "ArgumentError";
+  co_return refuses_argument ? WithNeo4jCode(status, kNeo4jCallFailed) : status;
 }
 
 txn::AsyncOr<std::vector<DatumList>> BuiltinCall::More() {

@@ -385,6 +385,7 @@ TEST_F(OperatorsTest, AnOrderedPlanOutlivesItsIndex) {
 
 class TwoStatements : public TransactionCommands {
  public:
+  txn::AsyncOr<DatumMap> Metadata(std::optional<DatumMap>) override { co_return DatumMap(); }
   txn::AsyncOr<std::vector<StatementInfo>> List() override { co_return statements_; }
   txn::AsyncOr<Termination> Terminate(std::string id) override {
     co_return Termination{"ended " + id, "bo"};

@@ -188,14 +188,18 @@ class Paginate : public Operator {
     DatumList scratch(plan_.width);
     GRAPHDB_ASSIGN_OR_RETURN(const Datum value, Evaluate(*expr, scratch.data(), context_.eval()));
     if (!value.is_integer()) {
-      return RuntimeError("SyntaxError", "InvalidArgumentType",
-                          absl::StrCat(word, " takes an integer, not ", WithArticle(value.kind())),
-                          expr->begin);
+      const absl::Status wrong = RuntimeError(
+          "SyntaxError", "InvalidArgumentType",
+          absl::StrCat(word, " takes an integer, not ", WithArticle(value.kind())), expr->begin);
+      if (value.is_null()) return WithNeo4jCode(wrong, kNeo4jTypeError);
+      return value.is_float() ? WithNeo4jCode(wrong, kNeo4jArgumentError) : wrong;
     }
     if (value.integer() < 0) {
-      return RuntimeError("SyntaxError", "NegativeIntegerArgument",
-                          absl::StrCat(word, " can't be negative, it is ", value.integer()),
-                          expr->begin);
+      return WithNeo4jCode(
+          RuntimeError("SyntaxError", "NegativeIntegerArgument",
+                       absl::StrCat(word, " can't be negative, it is ", value.integer()),
+                       expr->begin),
+          kNeo4jArgumentError);
     }
     *to = static_cast<uint64_t>(value.integer());
     return absl::OkStatus();

@@ -51,8 +51,10 @@ absl::Status Parser::RefuseAdministration() const {
       !AtWord("ALTER DEALLOCATE DENY ENABLE GRANT REALLOCATE RENAME REVOKE")) {
     return absl::OkStatus();
   }
-  return NotSupported(begin,
-                      "commands that change databases, users, roles or servers; use graphdb-cli");
+  return WithNeo4jCode(
+      NotSupported(begin,
+                   "commands that change databases, users, roles or servers; use graphdb-cli"),
+      "ClientError.Statement.UnsupportedAdministrationCommand");
 }
 
 absl::StatusOr<Query> Parser::ParseCommand() {

@@ -26,9 +26,10 @@ absl::StatusCode CodeOf(const Error& error) {
 
 absl::Status Build(const Error& error, const std::string& shown) {
   absl::Status status(CodeOf(error), shown);
-  const std::string payload = absl::StrCat(
-      error.type, "\n", error.detail, "\n", error.phase == ErrorPhase::kRuntime ? 1 : 0, "\n",
-      error.offset, "\n", error.line, "\n", error.column, "\n", error.message);
+  const std::string payload =
+      absl::StrCat(error.type, "\n", error.detail, "\n",
+                   error.phase == ErrorPhase::kRuntime ? 1 : 0, "\n", error.offset, "\n",
+                   error.line, "\n", error.column, "\n", error.neo4j_code, "\n", error.message);
   // Through a view: of Cord's constructor from std::string gcc and clang make
   // different symbols.
   status.SetPayload(kPayload, absl::Cord(absl::string_view(payload)));
@@ -106,6 +107,20 @@ absl::Status LimitError(absl::string_view limit, std::string message) {
   return RuntimeError("LimitExceeded", limit, std::move(message));
 }
 
+absl::Status WithNeo4jCode(const absl::Status& status, absl::string_view code) {
+  std::optional<Error> error = ErrorOf(status);
+  if (!error.has_value()) return status;
+  error->neo4j_code = std::string(code);
+  return Build(*error, std::string(status.message()));
+}
+
+TextPosition PositionAt(absl::string_view text, size_t offset) {
+  const absl::string_view before = text.substr(0, offset);
+  return {static_cast<uint32_t>(1 + std::count(before.begin(), before.end(), '\n')),
+          static_cast<uint32_t>(1 + CodePoints(before.substr(before.rfind('\n') + 1))),
+          static_cast<uint32_t>(CodePoints(before))};
+}
+
 absl::Status WithOffset(const absl::Status& status, uint32_t offset) {
   std::optional<Error> error = ErrorOf(status);
   if (!error.has_value() || error->offset != kNoOffset) return status;
@@ -122,8 +137,9 @@ absl::Status RenderError(const absl::Status& status, absl::string_view text) {
       before.rfind('\n') == absl::string_view::npos ? 0 : before.rfind('\n') + 1;
   size_t line_end = text.find('\n', at);
   if (line_end == absl::string_view::npos) line_end = text.size();
-  error->line = static_cast<uint32_t>(1 + std::count(before.begin(), before.end(), '\n'));
-  error->column = static_cast<uint32_t>(1 + CodePoints(text.substr(line_start, at - line_start)));
+  const TextPosition position = PositionAt(text, at);
+  error->line = position.line;
+  error->column = position.column;
   return Build(*error, absl::StrCat("line ", error->line, ", column ", error->column, ": ",
                                     error->message, " (", error->type, ": ", error->detail, ")\n",
                                     Excerpt(text.substr(line_start, line_end - line_start),
@@ -134,8 +150,8 @@ std::optional<Error> ErrorOf(const absl::Status& status) {
   const absl::optional<absl::Cord> payload = status.GetPayload(kPayload);
   if (!payload.has_value()) return std::nullopt;
   const std::string flat(*payload);
-  const std::vector<std::string> fields = absl::StrSplit(flat, absl::MaxSplits('\n', 6));
-  if (fields.size() != 7) return std::nullopt;
+  const std::vector<std::string> fields = absl::StrSplit(flat, absl::MaxSplits('\n', 7));
+  if (fields.size() != 8) return std::nullopt;
   Error error;
   error.type = fields[0];
   error.detail = fields[1];
@@ -144,7 +160,8 @@ std::optional<Error> ErrorOf(const absl::Status& status) {
       !absl::SimpleAtoi(fields[5], &error.column)) {
     return std::nullopt;
   }
-  error.message = fields[6];
+  error.neo4j_code = fields[6];
+  error.message = fields[7];
   return error;
 }
 

@@ -35,7 +35,16 @@ struct Error {
   uint32_t offset = kNoOffset;
   uint32_t line = 0;  // 1-based; 0 before RenderError, or without a position
   uint32_t column = 0;
+  std::string neo4j_code = {};  // as in v1::ErrorInfo
 };
+
+// In code points. Lines and columns count from 1.
+struct TextPosition {
+  uint32_t line = 0;
+  uint32_t column = 0;
+  uint32_t offset = 0;
+};
+TextPosition PositionAt(absl::string_view text, size_t offset);
 
 absl::Status MakeError(const Error& error);
 // Shorthands.
@@ -48,6 +57,14 @@ absl::Status LimitError(absl::string_view limit, std::string message);
 absl::Status SchemaError(absl::string_view detail, std::string message);
 // `what` is "node" or "relationship".
 absl::Status DeletedError(absl::string_view what);
+
+// For an error to which Neo4j gives another code than to the others of its type.
+absl::Status WithNeo4jCode(const absl::Status& status, absl::string_view code);
+inline constexpr absl::string_view kNeo4jArgumentError = "ClientError.Statement.ArgumentError";
+inline constexpr absl::string_view kNeo4jSemanticError = "ClientError.Statement.SemanticError";
+inline constexpr absl::string_view kNeo4jSyntaxError = "ClientError.Statement.SyntaxError";
+inline constexpr absl::string_view kNeo4jTypeError = "ClientError.Statement.TypeError";
+inline constexpr absl::string_view kNeo4jCallFailed = "ClientError.Procedure.ProcedureCallFailed";
 
 // Gives a runtime error the position of the expression that raised it, unless
 // it has one.

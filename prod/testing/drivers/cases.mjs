@@ -67,7 +67,7 @@ const cases = {
     await fails(driver.session({ database: 'other' }).run('RETURN 1'),
       'ClientError.Database.DatabaseNotFound');
     await fails(session.run('UNWIND range(1, 100000) AS a UNWIND range(1, 100000) AS b RETURN sum(b)',
-      {}, { timeout: 200 }), 'ClientError.Transaction.TransactionTimedOut');
+      {}, { timeout: 200 }), 'ClientError.Transaction.TransactionTimedOutClientConfiguration');
     let deep = [];
     for (let i = 0; i < 200; ++i) deep = [deep];
     await assert.rejects(session.run('RETURN $deep', { deep }), /bolt.nesting_max/);
