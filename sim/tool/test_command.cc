@@ -15,8 +15,10 @@
 #include "sim/tool/user_output.h"
 #include "sim/trial/early_reads.h"
 #include "sim/trial/kinds.h"
+#include "sim/trial/remedies.h"
 #include "sim/trial/retry_check.h"
 #include "sim/trial/split_writes.h"
+#include "sim/trial/unknown_outcome.h"
 
 namespace graphdb::sim {
 namespace {
@@ -27,20 +29,8 @@ constexpr uint32_t kFirstRunSeconds = 600;
 // A run with a fault may take this much longer than three runs without, for a driver's retries.
 constexpr uint32_t kRetrySeconds = 45;
 constexpr uint64_t kTestSnapshotElementsMax = 100'000;
-
-constexpr char kLostAnswerRemedy[] =
-    "After a broken connection, the transaction may have committed. A retry must recognize that "
-    "by\n"
-    "    a key of the operation, and must have no effect outside its transaction. Drivers pause "
-    "for\n"
-    "    a second before a retry, so check the timeout of the test too.";
-constexpr char kTransientRemedy[] =
-    "Use a transaction function, which the driver runs again. It must have no effect outside its\n"
-    "    transaction, not even on a variable or an iterator. Drivers pause for a second before a\n"
-    "    retry, so check the timeout of the test too.";
-constexpr char kUnknownRemedy[] =
-    "None is needed if this transaction is the whole operation. To go on instead, make it safe to\n"
-    "    repeat, and run it again.";
+// Further runs that must repeat a finding that could be chance.
+constexpr int kConfirmations = 2;
 
 void AddFindings(const Findings& more, Findings* all) {
   all->insert(all->end(), more.begin(), more.end());
@@ -58,26 +48,26 @@ std::vector<const trial::Observed*> HitsOf(const TestRun& run, bool requested) {
   return hits;
 }
 
-Findings JudgeRun(const TestRun& run, const trial::ObservedRun* reference, bool requested,
+// `reference` may be null if the faults were requested.
+Findings JudgeRun(const TestRun& run, const TestRun* reference, bool requested,
                   const TestArguments& arguments) {
   Findings findings;
   trial::Finding failure{
       true, "command", "the command " + run.failure + " before it met a fault", "",
       "The test may be flaky, or may depend on files that an earlier run has left."};
+  trial::Circumstances given{nullptr, run.completed(), arguments.ignored_properties};
+  if (reference != nullptr) {
+    given.reference = &reference->observed;
+    given.reference_history = reference->history.get();
+  }
   for (const trial::Observed* const hit : HitsOf(run, requested)) {
-    const trial::Reaction reaction =
-        JudgeReaction(run.observed, *hit,
-                      {reference, run.completed(), arguments.ignored_properties}, *run.history);
+    const trial::Reaction reaction = JudgeReaction(run.observed, *hit, given, *run.history);
     AddFindings(reaction.findings, &findings);
     failure = {true, "command", "the command " + run.failure, reaction.attempts,
-               hit->sent->fault == CommitFault::kLostAnswer ? kLostAnswerRemedy : kTransientRemedy};
-    if (reaction.left_unknown && !requested && !run.timed_out) {
-      failure = {false,
-                 "unknown-outcome",
-                 failure.title + " after a commit whose outcome it could not know",
-                 failure.details,
-                 kUnknownRemedy,
-                 /*may_be_right=*/true};
+               trial::FailedCommandRemedy(*hit->sent, reaction.was_retried)};
+    if (reaction.left_unknown && !requested && !run.timed_out && !run.completed()) {
+      failure = JudgeUnknownOutcome(run.observed, *hit, given, *run.history);
+      failure.title.insert(0, "the command " + run.failure);
     }
   }
   if (HasFailure(findings)) failure.details = failure.remedy = "";
@@ -126,7 +116,8 @@ class TestCommand {
     Findings findings = run.findings;
     if (has_faults) {
       GRAPHDB_ASSIGN_OR_RETURN(const TestRun calm, runner_.Run(seed, {.ignores_requests = true}));
-      findings = JudgeRun(run, calm.completed() ? &calm.observed : nullptr, true, arguments_);
+      GRAPHDB_ASSIGN_OR_RETURN(findings,
+                               JudgeAndConfirm(run, calm.completed() ? &calm : nullptr, seed, {}));
     } else if (!run.completed()) {
       findings.push_back({true, "command", "the command " + run.failure, run.output});
     }
@@ -150,8 +141,30 @@ class TestCommand {
       return Expected("--only", id,
                       "a kind of transaction of this command; its ID changes with its statements");
     }
-    reference_ = std::move(run.observed);
+    reference_ = std::move(run);
     return passed;
+  }
+
+  // `run` had the given seed and hooks.
+  absl::StatusOr<Findings> JudgeAndConfirm(const TestRun& run, const TestRun* reference,
+                                           uint64_t seed, const TestHooks& hooks) {
+    const bool requested = hooks.aim == nullptr;
+    Findings findings = JudgeRun(run, reference, requested, arguments_);
+    const auto is_open = [this](const trial::Finding& one) {
+      return one.needs_confirmation && !confirmed_.contains(one.title);
+    };
+    for (int i = 0; i < kConfirmations && absl::c_any_of(findings, is_open); ++i) {
+      GRAPHDB_ASSIGN_OR_RETURN(const TestRun again, runner_.Run(seed, hooks));
+      std::set<std::string> titles;
+      for (const trial::Finding& one : JudgeRun(again, reference, requested, arguments_)) {
+        titles.insert(one.title);
+      }
+      std::erase_if(findings, [&](const trial::Finding& one) {
+        return is_open(one) && !titles.contains(one.title);
+      });
+    }
+    for (const trial::Finding& one : findings) confirmed_.insert(one.title);
+    return findings;
   }
 
   bool IsSelected(const trial::Kind& kind) const {
@@ -178,14 +191,15 @@ class TestCommand {
 
   absl::Status RunCase(const trial::Kind& kind, CommitFault fault, uint64_t seed) {
     const uint64_t occurrence = kind.OccurrenceFor(seed);
-    GRAPHDB_ASSIGN_OR_RETURN(TestRun run,
-                             runner_.Run(seed, {trial::Aim(kind.id, occurrence, fault)}));
+    TestHooks hooks{trial::Aim(kind.id, occurrence, fault)};
+    GRAPHDB_ASSIGN_OR_RETURN(TestRun run, runner_.Run(seed, hooks));
     const auto has_missed = [&run] {
       return HitsOf(run, false).empty() && run.completed() && run.findings.empty();
     };
     // The number of transactions may vary between runs.
     if (has_missed() && occurrence > 0) {
-      GRAPHDB_ASSIGN_OR_RETURN(run, runner_.Run(seed, {trial::Aim(kind.id, 0, fault)}));
+      hooks.aim = trial::Aim(kind.id, 0, fault);
+      GRAPHDB_ASSIGN_OR_RETURN(run, runner_.Run(seed, hooks));
     }
     const std::string name = absl::StrCat(kind.id, " ", CommitFaultName(fault), ", seed ", seed);
     if (has_missed()) {
@@ -195,8 +209,8 @@ class TestCommand {
     if (!HitsOf(run, false).empty()) met_fault_.insert(kind.id);
     const std::string selection =
         absl::StrCat("--only ", kind.id, " --faults ", CommitFaultName(fault));
-    report_.Add({name, kind.id, arguments_.RepeatLine(seed, selection)},
-                JudgeRun(run, &reference_, false, arguments_));
+    GRAPHDB_ASSIGN_OR_RETURN(Findings findings, JudgeAndConfirm(run, &reference_, seed, hooks));
+    report_.Add({name, kind.id, arguments_.RepeatLine(seed, selection)}, std::move(findings));
     return absl::OkStatus();
   }
 
@@ -217,10 +231,11 @@ class TestCommand {
   TestRunner runner_;
   const TestArguments& arguments_ = runner_.arguments;
   TestReport& report_;
-  trial::ObservedRun reference_;
+  TestRun reference_;
   std::vector<trial::Kind> kinds_;
   std::set<std::string> aimed_at_;
   std::set<std::string> met_fault_;
+  std::set<std::string> confirmed_;  // titles of findings
 };
 
 absl::Status LoadAndTest(const TestArguments& arguments, TestReport& report) {

@@ -14,9 +14,10 @@ void TestReport::Add(const Case& one, trial::Findings findings) {
   rehearse::TestCase& test = cases_.emplace_back(rehearse::TestCase{one.name});
   const std::string repeat = absl::StrCat("  repeat: ", one.repeat_line, "\n");
   std::string news;
+  const uint64_t warnings_before = warnings_;
   for (trial::Finding& finding : findings) {
     finding.fails |= strict_ && !finding.may_be_right;
-    warnings_ += finding.fails ? 0 : 1;
+    warnings_ += finding.fails || finding.is_note ? 0 : 1;
     if (!shown_.contains(one.subject + finding.title)) news += finding.Text();
     if (!finding.fails) continue;
     if (test.oracle.empty()) test.oracle = finding.check;
@@ -30,9 +31,9 @@ void TestReport::Add(const Case& one, trial::Findings findings) {
     test.details += repeat;
   }
   Print(absl::StrCat(one.name, ": ",
-                     failed             ? "FAILED"
-                     : findings.empty() ? "ok"
-                                        : "warning",
+                     failed                         ? "FAILED"
+                     : warnings_ == warnings_before ? "ok"
+                                                    : "warning",
                      news.empty() && !findings.empty() ? ", as above\n" : "\n"));
   if (!news.empty()) Print(absl::StrCat("\n", news, repeat, "\n"));
 }

@@ -43,4 +43,12 @@ double AmountOf(const graph::Value& value) {
   return value.is_null() ? 0 : std::nan("");
 }
 
+bool IsPresentTime(const graph::Value& value, int64_t unix_ms) {
+  constexpr double kDayMs = 86'400'000;
+  const auto is_now = [&](double unit_ms) {
+    return std::abs(AmountOf(value) * unit_ms - static_cast<double>(unix_ms)) < kDayMs;
+  };
+  return is_now(1e3) || is_now(1) || is_now(1e-3) || is_now(1e-6);
+}
+
 }  // namespace graphdb::sim::trial

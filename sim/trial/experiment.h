@@ -36,4 +36,7 @@ std::optional<graph::Value> WrittenValue(const Experiment& experiment, ElementRe
 // Null counts as 0. Not a number for other values.
 double AmountOf(const graph::Value& value);
 
+// In seconds or a smaller unit.
+bool IsPresentTime(const graph::Value& value, int64_t unix_ms);
+
 }  // namespace graphdb::sim::trial

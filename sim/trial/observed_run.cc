@@ -1,5 +1,6 @@
 #include "sim/trial/observed_run.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
@@ -35,11 +36,13 @@ std::string ChangeText(ElementRef ref, const ElementChange& change) {
 
 }  // namespace
 
-std::string Observed::Describe(const std::string& role) const {
+std::string Observed::Describe(const std::string& role, bool with_statements) const {
   constexpr size_t kChangesShown = 8;
   constexpr size_t kChangeBytes = 300;
   std::string text = absl::StrCat("  ", role, " (", OutcomeText(*sent), "):\n");
-  for (const std::string& line : sent->Describe()) absl::StrAppend(&text, "    ", line, "\n");
+  if (with_statements) {
+    for (const std::string& line : sent->Describe()) absl::StrAppend(&text, "    ", line, "\n");
+  }
   size_t shown = 0;
   for (const auto& [ref, change] : changes) {
     if (shown++ == kChangesShown)
@@ -97,6 +100,18 @@ std::vector<const Observed*> CommitsOf(const ObservedRun& run) {
   absl::c_sort(commits,
                [](const Observed* a, const Observed* b) { return a->sent->ts < b->sent->ts; });
   return commits;
+}
+
+const Observed* CounterpartOf(const Observed& one, const ObservedRun& run,
+                              const ObservedRun& reference) {
+  const auto is_alike = [&one](const Observed& other) {
+    return other.kind == one.kind && other.committed();
+  };
+  ptrdiff_t earlier = std::count_if(run.data(), &one, is_alike);
+  for (const Observed& other : reference) {
+    if (is_alike(other) && earlier-- == 0) return &other;
+  }
+  return nullptr;
 }
 
 graph::Value PropertyOf(const std::optional<graph::Node>& element, const std::string& key) {

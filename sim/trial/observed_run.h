@@ -22,7 +22,7 @@ using rehearse::StoredHistory;
 struct Observed {
   bool committed() const { return sent->end == ClientTransaction::End::kCommitted; }
   // Indented lines with its outcome, its statements and its changes.
-  std::string Describe(const std::string& role) const;
+  std::string Describe(const std::string& role, bool with_statements = true) const;
 
   std::shared_ptr<const ClientTransaction> sent;
   std::string kind;
@@ -42,6 +42,9 @@ StoredHistory HistoryOf(Deployment& deployment);
 ObservedRun Observe(const TransactionLog& log, StoredHistory& history);
 // Those that have changed the graph, in the order of their commits.
 std::vector<const Observed*> CommitsOf(const ObservedRun& run);
+// The commit of `reference` that has the same place among those of its kind. May be null.
+const Observed* CounterpartOf(const Observed& one, const ObservedRun& run,
+                              const ObservedRun& reference);
 
 // Null if the element or the property is missing.
 graph::Value PropertyOf(const std::optional<graph::Node>& element, const std::string& key);

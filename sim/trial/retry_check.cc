@@ -6,21 +6,13 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "sim/trial/remedies.h"
 #include "sim/trial/second_effect.h"
+#include "sim/trial/surviving_state.h"
 
 namespace graphdb::sim::trial {
 namespace {
-
-constexpr char kKeyRemedy[] =
-    "Choose a key for the operation outside the code that is repeated, and write only if the key\n"
-    "    is new: MERGE (o:Operation {id: $key}) ON CREATE SET ... If this is a fixture, load it\n"
-    "    between CALL graphdb.sim.pauseFaults() and CALL graphdb.sim.resumeFaults().";
-constexpr char kOneTransactionRemedy[] =
-    "This write is repeated when another transaction fails. Move it into that transaction, or "
-    "give\n"
-    "    it a key that makes it safe to repeat.";
 
 // A transient error without a fault comes from the timing of the run.
 bool IsAttempt(const Observed& one) {
@@ -66,15 +58,19 @@ class ReactionJudge {
       reaction_.attempts += unusual->Describe("a write that only this run made");
     const bool is_unknown = hit_.sent->fault == CommitFault::kLostAnswer ||
                             hit_.sent->fault == CommitFault::kLostRequest;
+    reaction_.was_retried = retry != nullptr;
     reaction_.left_unknown = is_unknown && retry == nullptr && unusual == nullptr;
     if (hit_.sent->fault == CommitFault::kLostAnswer) Compare(hit_, retry);
     if (reference_ == nullptr) return reaction_;
     CompareEarlierWrites();
+    if (retry != nullptr && reaction_.findings.empty()) {
+      const std::optional<Finding> state = FindSurvivingState(run_, hit_, *retry, given_, history_);
+      if (state.has_value()) reaction_.findings.push_back(*state);
+    }
     if (retry == nullptr && given_.completed && !hit_.committed() && hit_.sent->writes()) {
-      reaction_.findings.push_back(
-          {false, "dropped-write", "a write failed and was not retried, but the command succeeded",
-           reaction_.attempts,
-           "Use a transaction function of the driver, and do not ignore its errors."});
+      reaction_.findings.push_back({false, "dropped-write",
+                                    "a write failed and was not retried, but the command succeeded",
+                                    reaction_.attempts, RetryRemedy(*hit_.sent)});
     }
     return reaction_;
   }
@@ -125,10 +121,7 @@ class ReactionJudge {
     if (retry == nullptr || first.changes.empty() || retry->changes.empty()) return;
     const bool was_lost = first.sent->fault == CommitFault::kLostAnswer;
     const bool is_twin = first.arguments == retry->arguments;
-    std::map<std::string, Evidence> effects = SecondEffects(first, *retry, history_);
-    for (const std::string& key : given_.ignored_properties) {
-      std::erase_if(effects, [&key](const auto& one) { return one.first.ends_with("." + key); });
-    }
+    Effects effects = SecondEffects(first, *retry, given_.ignored_properties, history_);
     bool is_sure = false;
     if (reference_ != nullptr) {
       Siblings now(run_, first);
@@ -143,16 +136,14 @@ class ReactionJudge {
     if (effects.empty()) return;
     is_sure &=
         absl::c_any_of(effects, [](const auto& one) { return one.second == Evidence::kStrong; });
-    const std::string list =
-        absl::StrJoin(effects, ", ", [](std::string* out, const auto& one) { *out += one.first; });
     reaction_.findings.push_back(
         {is_sure, "applied-twice",
          (is_sure ? "a retry took effect twice: it " : "a retry may have taken effect twice: it ") +
-             OneLine(list),
+             EffectsText(effects),
          first.Describe("the transaction") +
              (&first == &hit_ ? "" : hit_.Describe("the one that met the fault")) +
              retry->Describe("its retry"),
-         was_lost ? kKeyRemedy : kOneTransactionRemedy});
+         (was_lost ? KeyRemedy : OneTransactionRemedy)(*first.sent, PropertiesOf(effects))});
   }
 
   const ObservedRun& run_;

@@ -14,6 +14,7 @@ namespace graphdb::sim::trial {
 struct Reaction {
   Findings findings;
   std::string attempts;  // lines on the transaction that was hit, and on what followed it
+  bool was_retried = false;
   // The application could not know the outcome, and did not act on a guess.
   bool left_unknown = false;
 };
@@ -24,6 +25,7 @@ struct Circumstances {
   const ObservedRun* reference = nullptr;
   bool completed = true;  // the command has succeeded
   std::vector<std::string> ignored_properties = {};
+  StoredHistory* reference_history = nullptr;
 };
 
 // `hit` belongs to `run`.

@@ -4,8 +4,11 @@
 #include <cmath>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "sim/trial/experiment.h"
+#include "sim/trial/value_leaves.h"
 
 namespace graphdb::sim::trial {
 namespace {
@@ -35,15 +38,6 @@ bool AreLikeSteps(const ValueStep& one, const ValueStep& other) {
          (Grows(one) && Grows(other)) || (one.to.is_boolean() && other.to.is_boolean());
 }
 
-// In seconds or a smaller unit.
-bool IsPresentTime(const graph::Value& value, int64_t unix_ms) {
-  constexpr double kDayMs = 86'400'000;
-  const auto is_now = [&](double unit_ms) {
-    return std::abs(AmountOf(value) * unit_ms - static_cast<double>(unix_ms)) < kDayMs;
-  };
-  return is_now(1e3) || is_now(1) || is_now(1e-3) || is_now(1e-6);
-}
-
 std::string PropertyEffect(const std::string& sort, const std::string& key) {
   return absl::StrCat("changes ", sort, ".", key);
 }
@@ -55,7 +49,7 @@ class Comparison {
     AddEffects(first.changes, &of_first_);
   }
 
-  std::map<std::string, Evidence> Run() {
+  Effects Run() {
     constexpr int64_t kExaminedPerEffect = 3;
     Tally net_created;  // by sort
     Tally examined;
@@ -99,6 +93,7 @@ class Comparison {
 
   Evidence OfProperty(ElementRef ref, const ElementChange& change, const std::string& key) {
     if (!as_sent_.ok()) return Evidence::kWeak;
+    if (IsLockVersion(model_, *retry_.sent, ref, change, key)) return Evidence::kNone;
     const ElementChange earlier =
         first_.changes.contains(ref) ? first_.changes.at(ref) : ElementChange();
     const ValueStep one{PropertyOf(earlier.before, key), PropertyOf(earlier.after, key)};
@@ -135,7 +130,7 @@ class Comparison {
   ModelGraph& model_;
   const Experiment as_sent_;
   Tally of_first_;
-  std::map<std::string, Evidence> found_;
+  Effects found_;
 };
 
 }  // namespace
@@ -152,9 +147,49 @@ void AddEffects(const Changes& changes, Tally* tally) {
   }
 }
 
-std::map<std::string, Evidence> SecondEffects(const Observed& first, const Observed& retry,
-                                              StoredHistory& history) {
-  return Comparison(first, retry, history.Before(retry.sent->ts)).Run();
+Effects SecondEffects(const Observed& first, const Observed& retry,
+                      const std::vector<std::string>& ignored_properties, StoredHistory& history) {
+  Effects effects = Comparison(first, retry, history.Before(retry.sent->ts)).Run();
+  for (const std::string& key : ignored_properties) {
+    std::erase_if(effects, [&key](const auto& one) { return one.first.ends_with("." + key); });
+  }
+  return effects;
+}
+
+std::string EffectsText(const Effects& effects) {
+  return OneLine(
+      absl::StrJoin(effects, ", ", [](std::string* out, const auto& one) { *out += one.first; }));
+}
+
+std::set<std::string> PropertiesOf(const Effects& effects) {
+  std::set<std::string> keys;
+  for (const auto& [effect, evidence] : effects) {
+    if (!effect.starts_with("changes ")) continue;
+    keys.insert(effect.substr(std::min(effect.find(")."), effect.find("].")) + 2));
+  }
+  return keys;
+}
+
+// A counter can be written in the same way, so the name of the property or of the parameter counts.
+bool IsLockVersion(ModelGraph& model, const ClientTransaction& sent, ElementRef ref,
+                   const ElementChange& change, const std::string& key) {
+  constexpr absl::string_view kWords[] = {"version", "ver",     "revision", "rev",
+                                          "lock",    "optlock", "etag"};
+  const auto is_version = [&kWords](const std::string& name) {
+    return absl::c_any_of(kWords, [&name](absl::string_view word) { return HasWord(name, word); });
+  };
+  const graph::Value old = PropertyOf(change.before, key);
+  if (!old.is_integer() || !(AmountOf(PropertyOf(change.after, key)) > AmountOf(old))) return false;
+  bool is_named = is_version(key);
+  for (const ClientStatement& statement : sent.statements) {
+    for (const auto& [path, leaf] : LeavesOf(statement.query.parameters())) {
+      is_named |= leaf.value == old && is_version(leaf.name);
+    }
+  }
+  if (!is_named) return false;
+  const graph::Value stale = graph::Value::Integer(old.integer() ^ (int64_t{1} << 30));
+  const Experiment refused = RunWith(model, sent, {{ref, key, stale}});
+  return !refused.ok() || !refused->changes.contains(ref);
 }
 
 }  // namespace graphdb::sim::trial
