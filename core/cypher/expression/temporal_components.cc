@@ -4,6 +4,7 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/value/error.h"
@@ -83,8 +84,10 @@ std::optional<Datum> OfPoint(const graph::Point& point, const std::string& name)
 }
 
 absl::Status NoComponent(absl::string_view kind, absl::string_view name) {
-  return RuntimeError("ArgumentError", "InvalidArgumentValue",
-                      absl::StrCat("a ", kind, " has no component '", name, "'"));
+  const absl::Status status =
+      RuntimeError("ArgumentError", "InvalidArgumentValue",
+                   absl::StrCat("a ", kind, " has no component '", name, "'"));
+  return absl::StrContains(kind, "point") ? status : WithNeo4jCode(status, kNeo4jTypeError);
 }
 
 }  // namespace

@@ -306,12 +306,14 @@ absl::StatusOr<Temporal> Truncate(Kind kind, absl::string_view unit, const Tempo
   const std::optional<Day> day = TruncateDay(name, value.date());
   const graph::DurationUnit* const step = day ? &graph::kDayUnit : UnitNamed(name + "s");
   if (step == nullptr || (day ? !HasDate(kind) && name != "day" : !HasTime(kind))) {
-    return Invalid("a ", TemporalKindName(kind), " cannot be truncated to '", unit, "'");
+    return absl::OutOfRangeError(
+        absl::StrCat("a ", TemporalKindName(kind), " cannot be truncated to '", unit, "'"));
   }
   const bool needs_time = !HasDate(kind) || !day;
   if ((HasDate(kind) && !HasDate(value.kind)) || (needs_time && !HasTime(value.kind))) {
-    return Invalid("a ", TemporalKindName(value.kind), " cannot be truncated to the ", unit,
-                   " of a ", TemporalKindName(kind));
+    return absl::OutOfRangeError(absl::StrCat("a ", TemporalKindName(value.kind),
+                                              " cannot be truncated to the ", unit, " of a ",
+                                              TemporalKindName(kind)));
   }
   Temporal base = value;
   if (day) base.days = graph::DaysSinceEpoch(*day);

@@ -202,8 +202,14 @@ Result ToString(EvalContext&, const Datum* args, size_t) {
     case Datum::Kind::kBoolean:
     case Datum::Kind::kInteger:
     case Datum::Kind::kFloat:
-    case Datum::Kind::kPoint:
       return Datum::String(args[0].ToString());
+    case Datum::Kind::kPoint: {
+      const graph::Point& point = args[0].point();
+      return Datum::String(absl::StrCat("point({x: ", FloatText(point.x),
+                                        ", y: ", FloatText(point.y),
+                                        point.is_3d() ? ", z: " + FloatText(point.z) : "",
+                                        ", crs: '", graph::CrsName(point), "'})"));
+    }
     case Datum::Kind::kTemporal:
       return Datum::String(IsoText(args[0].temporal()));
     default:

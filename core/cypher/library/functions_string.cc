@@ -35,7 +35,8 @@ size_t OffsetOf(absl::string_view text, int64_t index) {
 }
 
 absl::Status Wrong(absl::string_view message) {
-  return RuntimeError("ArgumentError", "InvalidArgumentType", std::string(message));
+  return WithNeo4jCode(RuntimeError("ArgumentError", "InvalidArgumentType", std::string(message)),
+                       kNeo4jTypeError);
 }
 
 Result Substring(EvalContext&, const Datum* args, size_t count) {
@@ -95,7 +96,8 @@ Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList&
     if (!delimiter.is_string()) return Wrong("split() takes a list of strings as delimiters");
     bytes += 1 + delimiter.string().size() / sizeof(Datum);
   }
-  if (delimiters.size() == 1) {
+  const auto is_first = [&](const Datum& one) { return one.string() == delimiters[0].string(); };
+  if (!delimiters.empty() && std::ranges::all_of(delimiters, is_first)) {
     const Datum args[] = {Datum::String(std::string(text)), delimiters[0]};
     return Split(context, args, 2);
   }

@@ -13,6 +13,13 @@ namespace {
 // What Neo4j's administrative commands create, drop or change.
 constexpr absl::string_view kAdministered = "ALIAS COMPOSITE DATABASE ROLE SERVER USER";
 
+absl::Status UnsupportedAdministration(uint32_t begin) {
+  return WithNeo4jCode(
+      NotSupported(begin,
+                   "commands that change databases, users, roles or servers; use graphdb-cli"),
+      "ClientError.Statement.UnsupportedAdministrationCommand");
+}
+
 }  // namespace
 
 bool Parser::AtWord(absl::string_view words, size_t ahead) const {
@@ -51,10 +58,7 @@ absl::Status Parser::RefuseAdministration() const {
       !AtWord("ALTER DEALLOCATE DENY ENABLE GRANT REALLOCATE RENAME REVOKE")) {
     return absl::OkStatus();
   }
-  return WithNeo4jCode(
-      NotSupported(begin,
-                   "commands that change databases, users, roles or servers; use graphdb-cli"),
-      "ClientError.Statement.UnsupportedAdministrationCommand");
+  return UnsupportedAdministration(begin);
 }
 
 absl::StatusOr<Query> Parser::ParseCommand() {
