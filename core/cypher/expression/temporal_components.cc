@@ -4,7 +4,6 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/value/error.h"
@@ -84,10 +83,8 @@ std::optional<Datum> OfPoint(const graph::Point& point, const std::string& name)
 }
 
 absl::Status NoComponent(absl::string_view kind, absl::string_view name) {
-  const absl::Status status =
-      RuntimeError("ArgumentError", "InvalidArgumentValue",
-                   absl::StrCat("a ", kind, " has no component '", name, "'"));
-  return absl::StrContains(kind, "point") ? status : WithNeo4jCode(status, kNeo4jTypeError);
+  return RuntimeError("ArgumentError", "InvalidArgumentValue",
+                      absl::StrCat("a ", kind, " has no component '", name, "'"));
 }
 
 }  // namespace
@@ -107,7 +104,9 @@ absl::StatusOr<Datum> ComponentOf(const Datum& value, absl::string_view name) {
   if (temporal.is_duration()) number = OfDuration(temporal, key);
   if (HasDate(temporal.kind)) number = OfDate(temporal.date(), key);
   if (HasTime(temporal.kind) && !number.has_value()) number = OfTime(temporal, key);
-  if (!number.has_value()) return NoComponent(TemporalKindName(temporal.kind), name);
+  if (!number.has_value()) {
+    return WithNeo4jCode(NoComponent(TemporalKindName(temporal.kind), name), kNeo4jTypeError);
+  }
   if (*number < INT64_MIN || *number > INT64_MAX) {
     return RuntimeError("ArithmeticError", "IntegerOverflow",
                         absl::StrCat("the component '", name, "' needs more than 64 bits"));
