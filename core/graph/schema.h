@@ -38,7 +38,7 @@ struct IndexDefinition {
   bool unique = false;
   IndexKind kind = IndexKind::kRange;
   bool relationships = false;
-  std::vector<std::string> more_labels = {};  // kFullText
+  std::vector<std::string> more_labels = {};  // kFullText and kVector
   std::string analyzer = {};                  // kFullText
   uint32_t dimensions = 0;                    // kVector; 0: any
   bool euclidean = false;                     // kVector; otherwise the similarity is the cosine
@@ -70,6 +70,15 @@ inline bool AreBasic(const std::vector<IndexDefinition>& definitions) {
 inline bool HasLaterAnalyzer(const std::vector<IndexDefinition>& definitions) {
   for (const IndexDefinition& one : definitions) {
     if (one.analyzer_version > 1) return true;
+  }
+  return false;
+}
+
+// Whether a vector index has several labels, or properties for filters after that of its vectors.
+inline bool HasWideVectorIndex(const std::vector<IndexDefinition>& definitions) {
+  for (const IndexDefinition& one : definitions) {
+    const bool wide = one.properties.size() > 1 || !one.more_labels.empty();
+    if (one.kind == IndexKind::kVector && wide) return true;
   }
   return false;
 }

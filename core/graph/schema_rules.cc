@@ -67,12 +67,13 @@ absl::Status ValidateSettings(const IndexDefinition& definition) {
         "`", definition.name, "` is of a kind that this program does not know; upgrade it"));
   }
   const bool of_text = kind == IndexKind::kFullText;
-  if (kind != IndexKind::kRange && kind != IndexKind::kKey && !of_text &&
+  const bool ranks = of_text || kind == IndexKind::kVector;
+  if (kind != IndexKind::kRange && kind != IndexKind::kKey && !ranks &&
       definition.properties.size() > 1) {
     return Invalid(definition, "can have only one property");
   }
   if ((kind != IndexKind::kRange && definition.unique != (kind == IndexKind::kKey)) ||
-      (!of_text && !(definition.analyzer.empty() && definition.more_labels.empty())) ||
+      (!of_text && !definition.analyzer.empty()) || (!ranks && !definition.more_labels.empty()) ||
       (!of_text && definition.analyzer_version > 1) ||
       (kind != IndexKind::kVector && (definition.dimensions != 0 || definition.euclidean)) ||
       (kind != IndexKind::kType && definition.types != 0)) {

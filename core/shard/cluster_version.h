@@ -66,6 +66,7 @@ struct Features {
   bool yielding_loads = version >= 11;  // a bulk load of rows yields to a client's write
   // A shard records how far expired session marks reach before it removes them (rule T7).
   bool forgotten_sessions = version >= 11;
+  bool wide_vector_indexes = version >= 11;  // with several labels, or with properties for filters
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

@@ -10,6 +10,8 @@
 namespace graphdb::cluster::schema {
 
 uint32_t VersionFor(const std::vector<graph::IndexDefinition>& definitions) {
+  if (graph::HasWideVectorIndex(definitions))
+    return shard::VersionWith(&shard::Features::wide_vector_indexes);
   if (graph::HasLaterAnalyzer(definitions))
     return shard::VersionWith(&shard::Features::later_analyzers);
   return graph::AreBasic(definitions) ? shard::VersionWith(&shard::Features::indexes)
@@ -23,6 +25,8 @@ Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context
     subject = "indexes and constraints need";
   if (needed == shard::VersionWith(&shard::Features::later_analyzers))
     subject = "a full-text index with analyzer version 2 needs";
+  if (needed == shard::VersionWith(&shard::Features::wide_vector_indexes))
+    subject = "a vector index with several labels or with properties for filters needs";
   return control::AwaitClusterVersion(context, subject, needed);
 }
 

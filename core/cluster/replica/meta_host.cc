@@ -150,6 +150,8 @@ void MetaHost::ProposeFounding() {
     found->set_cluster_version(shard::VersionWith(&shard::Features::index_kinds));
   if (graph::HasLaterAnalyzer(founding.indexes))
     found->set_cluster_version(shard::VersionWith(&shard::Features::later_analyzers));
+  if (graph::HasWideVectorIndex(founding.indexes))
+    found->set_cluster_version(shard::VersionWith(&shard::Features::wide_vector_indexes));
   found->set_cluster_version(std::max(found->cluster_version(), founding_version_));
   Propose(std::move(command));
 }

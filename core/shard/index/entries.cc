@@ -112,11 +112,15 @@ std::vector<v1::ShardIndex> StoredIndexesOf(const v1::IndexDefinition& definitio
       index.set_analyzer(definition.analyzer());
       index.set_analyzer_version(std::max(definition.analyzer_version(), 1u));
       return {index};
-    case v1::IndexDefinition::VECTOR:
+    case v1::IndexDefinition::VECTOR: {
       // A search needs only the list of the elements, which for nodes is the label index.
       if (!definition.relationships()) return {};
       index.clear_properties();
-      return {index};
+      std::vector<v1::ShardIndex> lists = {index};
+      for (const std::string& type : definition.more_labels())
+        lists.emplace_back(index).set_label(type);
+      return lists;
+    }
     case v1::IndexDefinition::EXISTENCE:
     case v1::IndexDefinition::TYPE:
       return {};
