@@ -11,8 +11,9 @@ namespace graphdb::cypher {
 namespace {
 
 // The parts of a UNION are joined by the names of their columns.
-absl::Status MatchColumns(const std::vector<std::string>& wanted,
-                          const std::vector<std::string>& own, SingleQuery& part) {
+absl::Status MatchColumns(const Query& query, const std::vector<std::string>& own,
+                          SingleQuery& part) {
+  const std::vector<std::string>& wanted = query.columns;
   std::map<absl::string_view, int> slots;
   for (size_t i = 0; i < own.size(); ++i) slots.emplace(own[i], static_cast<int>(i));
   for (const std::string& name : wanted) {
@@ -22,8 +23,10 @@ absl::Status MatchColumns(const std::vector<std::string>& wanted,
   if (own.size() == wanted.size() && part.column_slots.size() == wanted.size()) {
     return absl::OkStatus();
   }
-  return SyntaxError("DifferentColumnsInUnion", part.clauses.back().begin,
-                     "the parts of a UNION need columns of the same names");
+  return SyntaxError(
+      "DifferentColumnsInUnion", part.clauses.back().begin,
+      absl::StrCat(query.conditional ? "the branches of a WHEN" : "the parts of a UNION",
+                   " need columns of the same names"));
 }
 
 }  // namespace
@@ -93,7 +96,7 @@ absl::Status Analyzer::AnalyzePart(Query& query, SingleQuery& part) {
   analysis_.columns.clear();
   GRAPHDB_RETURN_IF_ERROR(AnalyzeSingle(part));
   if (&part != query.parts.data() && analysis_.columns != query.columns) {
-    GRAPHDB_RETURN_IF_ERROR(MatchColumns(query.columns, analysis_.columns, part));
+    GRAPHDB_RETURN_IF_ERROR(MatchColumns(query, analysis_.columns, part));
     analysis_.columns = query.columns;
   }
   query.columns = analysis_.columns;
@@ -107,12 +110,42 @@ absl::Status Analyzer::AnalyzePart(Query& query, SingleQuery& part) {
 
 absl::Status Analyzer::AnalyzeSingle(SingleQuery& query) {
   for (auto clause = query.clauses.begin(); clause != query.clauses.end(); ++clause) {
-    if (auto* projection = std::get_if<ProjectionClause>(&clause->body)) {
-      if (std::optional<ProjectionClause> with = SplitOffAggregation(*projection)) {
-        clause = query.clauses.insert(clause, Clause{clause->begin, *std::move(with)});
-      }
+    GRAPHDB_ASSIGN_OR_RETURN(std::optional<ProjectionClause> with,
+                             SplitOff(*clause, clause == query.clauses.begin()));
+    if (with.has_value()) {
+      clause = query.clauses.insert(clause, Clause{clause->begin, *std::move(with)});
     }
     GRAPHDB_RETURN_IF_ERROR(AnalyzeClause(*clause, query.clauses.size() == 1));
+    const auto* const call = std::get_if<SubqueryClause>(&clause->body);
+    if (call != nullptr && call->role != SubqueryClause::Role::kCall) {
+      ForwardColumns(*call->query, std::get<ProjectionClause>(std::next(clause)->body));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::optional<ProjectionClause>> Analyzer::SplitOff(Clause& clause, bool is_first) {
+  // The first clause has only one row.
+  auto* const call = std::get_if<SubqueryClause>(&clause.body);
+  if (call != nullptr && call->role == SubqueryClause::Role::kAllRows && !is_first) {
+    return SplitOffRows(*call, scope_);
+  }
+  auto* const projection = std::get_if<ProjectionClause>(&clause.body);
+  if (projection == nullptr) return std::nullopt;
+  if (projection->origin == ProjectionClause::Origin::kLet)
+    GRAPHDB_RETURN_IF_ERROR(CheckLet(*projection));
+  if (!projection->group_by.has_value()) return SplitOffAggregation(*projection);
+  return SplitOffGrouping(*projection, scope_);
+}
+
+absl::Status Analyzer::CheckLet(const ProjectionClause& let) {
+  for (const ReturnItem& item : let.items) {
+    if (HasAggregate(*item.expr)) {
+      return SyntaxError("InvalidAggregation", item.expr->begin, "LET cannot aggregate; use WITH");
+    }
+    if (Find(item.alias) == nullptr) continue;
+    return SyntaxError("VariableAlreadyBound", item.begin,
+                       absl::StrCat("variable '", item.alias, "' is already bound"));
   }
   return absl::OkStatus();
 }
@@ -152,6 +185,7 @@ absl::Status Analyzer::Visit(MatchClause& match) {
   if (match.optional) {
     GRAPHDB_ASSIGN_OR_RETURN(match.row_slot, NewSlot(match.paths[0].begin));
   }
+  if (match.search != nullptr) GRAPHDB_RETURN_IF_ERROR(CheckSearch(match));
   for (PathPattern& path : match.paths) {
     GRAPHDB_RETURN_IF_ERROR(CheckPath(path, PatternMode::kMatch));
   }

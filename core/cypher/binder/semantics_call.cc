@@ -9,6 +9,7 @@
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/library/builtin_procedures.h"
+#include "core/cypher/library/db_vector.h"
 #include "core/cypher/value/error.h"
 
 // NOLINTBEGIN(misc-no-recursion): the nesting of a statement is limited.
@@ -134,9 +135,29 @@ absl::Status Analyzer::NoteEffects(const CallClause& call, const BuiltinProcedur
   return absl::OkStatus();
 }
 
+absl::Status Analyzer::CheckSearch(MatchClause& match) {
+  CallClause& call = *match.search;
+  call.builtin = &SearchProcedure();
+  call.procedure = std::string(call.builtin->signature.name);
+  GRAPHDB_RETURN_IF_ERROR(CheckPagination(call.arguments[1].get(), "LIMIT"));
+  // A variable of an earlier clause must be among the elements that are found.
+  std::string& variable = call.yields[0].variable;
+  if (Find(variable) != nullptr) {
+    ExprPtr same = MakeExpr(ExprKind::kComparison, call.begin);
+    same->ops = {Op::kEqual};
+    same->args.push_back(MakeExpr(ExprKind::kVariable, call.begin, variable));
+    variable = HiddenName(absl::StrCat("found at ", call.begin));
+    same->args.push_back(MakeExpr(ExprKind::kVariable, call.begin, variable));
+    call.where = std::move(same);
+  }
+  GRAPHDB_RETURN_IF_ERROR(Visit(call));
+  ++clause_number_;  // for the pattern, the element is bound already
+  return absl::OkStatus();
+}
+
 absl::Status Analyzer::Visit(CallClause& call) {
   const Procedure* procedure = procedures_ == nullptr ? nullptr : procedures_->Find(call.procedure);
-  call.builtin = FindBuiltinProcedure(call.procedure);
+  if (call.builtin == nullptr) call.builtin = FindBuiltinProcedure(call.procedure);
   if (procedure == nullptr && call.builtin == nullptr) {
     return UnknownName("ProcedureError", "procedure", call.procedure, call.begin);
   }

@@ -72,9 +72,13 @@ class Analyzer {
   absl::Status Visit(ProjectionClause& projection);
   absl::Status Visit(CommandClause& command);
   absl::Status CheckSetItems(std::vector<SetItem>& items);
+  absl::Status CheckLet(const ProjectionClause& let);
+  // The WITH that a clause needs before it, if any. It changes the clause accordingly.
+  absl::StatusOr<std::optional<ProjectionClause>> SplitOff(Clause& clause, bool is_first);
 
   // semantics_call.cc
   absl::Status Visit(CallClause& call);
+  absl::Status CheckSearch(MatchClause& match);
   absl::Status CheckArguments(CallClause& call, const std::vector<Field>& wanted);
   absl::Status DeclareYields(CallClause& call, const std::vector<Field>& fields);
   absl::Status NoteEffects(const CallClause& call, const BuiltinProcedure& procedure);
@@ -195,6 +199,9 @@ bool HoldsPattern(const Expr& expr);
 
 // semantics_rewrite.cc
 
+bool IsAggregate(const Expr& expr);
+// Makes `expr` a column of `with`, and a reference to that column.
+void MoveToColumn(ExprPtr& expr, ProjectionClause& with);
 // For a matched path whose elements have their slots: properties that hold patterns become
 // conditions, and the condition of a hop of variable length applies to each of its relationships.
 void MoveConditionsToWhere(PathPattern& path);
@@ -207,6 +214,27 @@ std::vector<UnwindClause> HoistPatterns(PathPattern& merged);
 // which then no longer aggregates.
 std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection);
 
+// semantics_grouping.cc
+
+// The WITH that does the work of GROUP BY. `projection` then no longer aggregates.
+absl::StatusOr<ProjectionClause> SplitOffGrouping(ProjectionClause& projection, const Scope& scope);
+
+// semantics_composition.cc
+
+// Holds all rows that a subquery of the role kAllRows receives.
+inline constexpr absl::string_view kRowsVariable = "\x01 all rows";
+// The WITH that gathers the rows in that variable. Each part of `call` then begins by unwinding it.
+ProjectionClause SplitOffRows(SubqueryClause& call, const Scope& scope);
+// The variable for a column of a subquery that is no CALL. The column may have the name of an outer
+// variable.
+std::string ResultVariable(const Query& query, size_t column);
+void ForwardColumns(const Query& query, ProjectionClause& projection);
+
+// semantics_projection.cc
+
+bool Mentions(const Expr& expr, absl::string_view variable);
+// The names that a comprehension, a quantifier or reduce() gives its argument `arg`.
+std::vector<std::string> NamesInside(const Expr& expr, size_t arg);
 // A map projection without AS takes the name of its variable. Empty for any other item.
 std::string ImplicitName(const ReturnItem& item);
 

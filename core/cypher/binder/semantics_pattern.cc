@@ -137,7 +137,8 @@ absl::Status Analyzer::CheckBoundRelationship(RelationshipPattern& relationship,
                     relationship.variable_length ? "a list of relationships" : "a relationship",
                     relationship.begin);
   }
-  if (symbol.declared_by == clause_number_ && mode == PatternMode::kMatch) {
+  if (symbol.declared_by == clause_number_ && mode == PatternMode::kMatch &&
+      relationship.mode != PathMode::kWalk) {
     return SyntaxError("RelationshipUniquenessViolation", relationship.begin,
                        absl::StrCat("variable '", relationship.variable,
                                     "' can't stand for two relationships of one pattern"));

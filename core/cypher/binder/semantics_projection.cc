@@ -47,6 +47,8 @@ std::vector<std::string> NamesOf(const PathPattern& pattern) {
   return names;
 }
 
+}  // namespace
+
 bool Mentions(const Expr& expr, absl::string_view variable) {
   bool mentions = expr.kind == ExprKind::kVariable && expr.name == variable;
   const auto look = [&](const Expr& part) { mentions = mentions || Mentions(part, variable); };
@@ -59,7 +61,6 @@ bool Mentions(const Expr& expr, absl::string_view variable) {
   return mentions || std::find(names.begin(), names.end(), variable) != names.end();
 }
 
-// The names that a comprehension, a quantifier or reduce() gives its argument `arg`.
 std::vector<std::string> NamesInside(const Expr& expr, size_t arg) {
   if (expr.kind == ExprKind::kPatternComprehension) return NamesOf(*expr.pattern);
   if (expr.kind == ExprKind::kListComprehension && arg > 0) return {expr.name};
@@ -67,6 +68,8 @@ std::vector<std::string> NamesInside(const Expr& expr, size_t arg) {
   if (expr.kind == ExprKind::kReduce && arg > 1) return expr.names;
   return {};
 }
+
+namespace {
 
 // The first variable that stands for something outside `expr`.
 const Expr* FirstVariable(const Expr& expr, const std::vector<std::string>& inner = {}) {

@@ -11,16 +11,8 @@
 namespace graphdb::cypher {
 namespace {
 
-ExprPtr NewExpr(ExprKind kind, uint32_t offset, std::string name = "") {
-  auto expr = std::make_unique<Expr>();
-  expr->kind = kind;
-  expr->begin = expr->end = offset;
-  expr->name = std::move(name);
-  return expr;
-}
-
 ExprPtr SlotAt(int slot, uint32_t offset) {
-  ExprPtr expr = NewExpr(ExprKind::kSlot, offset);
+  ExprPtr expr = MakeExpr(ExprKind::kSlot, offset);
   expr->slot = slot;
   return expr;
 }
@@ -28,24 +20,17 @@ ExprPtr SlotAt(int slot, uint32_t offset) {
 // Turns {key: value} into `element.key = value` in `where`, if a value holds a pattern.
 void MoveProperties(ExprPtr& properties, const Expr& element, ExprPtr& where) {
   if (properties == nullptr || !HoldsPattern(*properties)) return;
-  ExprPtr all = NewExpr(ExprKind::kAnd, properties->begin);
+  ExprPtr all = MakeExpr(ExprKind::kAnd, properties->begin);
   for (size_t i = 0; i < properties->args.size(); ++i) {
-    Expr& test = *all->args.emplace_back(NewExpr(ExprKind::kComparison, all->begin));
+    Expr& test = *all->args.emplace_back(MakeExpr(ExprKind::kComparison, all->begin));
     test.ops = {Op::kEqual};
-    test.args.push_back(NewExpr(ExprKind::kProperty, all->begin, properties->names[i]));
+    test.args.push_back(MakeExpr(ExprKind::kProperty, all->begin, properties->names[i]));
     test.args[0]->args.push_back(Clone(element));
     test.args.push_back(std::move(properties->args[i]));
   }
   if (where != nullptr) all->args.push_back(std::move(where));
   where = std::move(all);
   properties = nullptr;
-}
-
-bool IsAggregate(const Expr& expr) {
-  const FunctionSpec* const function =
-      expr.kind == ExprKind::kFunction ? FindFunction(expr.name) : nullptr;
-  return expr.kind == ExprKind::kCountStar ||
-         (function != nullptr && function->kind == FunctionKind::kAggregate);
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
@@ -58,18 +43,6 @@ bool HoldsPatternOutsideAggregates(const Expr& expr) {
   return false;
 }
 
-// Makes `expr` a column of `with`, and a reference to that column.
-void MoveToColumn(ExprPtr& expr, ProjectionClause& with) {
-  const bool variable = expr->kind == ExprKind::kVariable;
-  const std::string name = variable ? expr->name : HiddenName(absl::StrCat(with.items.size()));
-  const uint32_t begin = expr->begin;
-  const auto same = [&name](const ReturnItem& item) { return item.alias == name; };
-  if (!(variable && with.star) && std::none_of(with.items.begin(), with.items.end(), same)) {
-    with.items.push_back({std::move(expr), name, true, begin});
-  }
-  expr = NewExpr(ExprKind::kVariable, begin, name);
-}
-
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
 void MoveAggregates(ExprPtr& expr, ProjectionClause& with) {
   if (IsAggregate(*expr)) return MoveToColumn(expr, with);
@@ -79,6 +52,24 @@ void MoveAggregates(ExprPtr& expr, ProjectionClause& with) {
 }
 
 }  // namespace
+
+bool IsAggregate(const Expr& expr) {
+  const FunctionSpec* const function =
+      expr.kind == ExprKind::kFunction ? FindFunction(expr.name) : nullptr;
+  return expr.kind == ExprKind::kCountStar ||
+         (function != nullptr && function->kind == FunctionKind::kAggregate);
+}
+
+void MoveToColumn(ExprPtr& expr, ProjectionClause& with) {
+  const bool variable = expr->kind == ExprKind::kVariable;
+  const std::string name = variable ? expr->name : HiddenName(absl::StrCat(with.items.size()));
+  const uint32_t begin = expr->begin;
+  const auto same = [&name](const ReturnItem& item) { return item.alias == name; };
+  if (!(variable && with.star) && std::none_of(with.items.begin(), with.items.end(), same)) {
+    with.items.push_back({std::move(expr), name, true, begin});
+  }
+  expr = MakeExpr(ExprKind::kVariable, begin, name);
+}
 
 void MoveConditionsToWhere(PathPattern& path) {
   for (NodePattern& node : path.nodes) {
@@ -91,10 +82,10 @@ void MoveConditionsToWhere(PathPattern& path) {
       continue;
     }
     const std::string each = hop.variable.empty() ? HiddenName("hop") : hop.variable;
-    MoveProperties(hop.properties, *NewExpr(ExprKind::kVariable, hop.begin, each), hop.where);
+    MoveProperties(hop.properties, *MakeExpr(ExprKind::kVariable, hop.begin, each), hop.where);
     if (hop.where == nullptr) continue;
     hop.variable = each;
-    ExprPtr all = NewExpr(ExprKind::kQuantifier, hop.begin, "all");
+    ExprPtr all = MakeExpr(ExprKind::kQuantifier, hop.begin, "all");
     all->names = {each};
     all->args.push_back(std::move(slot));
     all->args.push_back(std::move(hop.where));
@@ -111,9 +102,9 @@ std::vector<UnwindClause> HoistPatterns(PathPattern& merged) {
       const uint32_t begin = value->begin;
       UnwindClause& one = hoisted.emplace_back();
       one.variable = HiddenName(absl::StrCat("value at ", begin));
-      one.list = NewExpr(ExprKind::kList, begin);
+      one.list = MakeExpr(ExprKind::kList, begin);
       one.list->args.push_back(
-          std::exchange(value, NewExpr(ExprKind::kVariable, begin, one.variable)));
+          std::exchange(value, MakeExpr(ExprKind::kVariable, begin, one.variable)));
     }
   };
   for (const NodePattern& node : merged.nodes) hoist(node.properties);

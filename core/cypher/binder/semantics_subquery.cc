@@ -26,7 +26,8 @@ bool IsPlainVariable(const ReturnItem& item) {
 // The WITH by which a part of CALL { } without a list of variables imports some; null if none.
 absl::StatusOr<const ProjectionClause*> ImportingWith(const SingleQuery& part) {
   const auto* with = std::get_if<ProjectionClause>(&part.clauses.front().body);
-  if (with == nullptr || with->is_return) return nullptr;
+  if (with == nullptr || with->is_return || with->origin != ProjectionClause::Origin::kWritten)
+    return nullptr;
   const auto& items = with->items;
   if (!with->star && std::none_of(items.begin(), items.end(), IsPlainVariable)) return nullptr;
   if (std::all_of(items.begin(), items.end(), IsPlainVariable) && !with->distinct &&
@@ -68,10 +69,11 @@ absl::Status Analyzer::AnalyzeInner(Query& query, bool pins, const ImportsOf& im
   for (SingleQuery& part : query.parts) {
     GRAPHDB_ASSIGN_OR_RETURN(scope_, imports(part, outer));
     for (Symbol& symbol : scope_) {
-      symbol.pinned = pins;
+      symbol.pinned = pins && symbol.name != kRowsVariable;
       query.imports.push_back(symbol.slot);
     }
-    pins_ = {pins ? scope_ : Scope(), query.number};
+    pins_ = {scope_, query.number};
+    std::erase_if(pins_.symbols, [](const Symbol& symbol) { return !symbol.pinned; });
     layout_ = layout;
     GRAPHDB_RETURN_IF_ERROR(AnalyzePart(query, part));
   }
@@ -139,7 +141,7 @@ Analyzer::TypeOr Analyzer::CheckSubquery(Expr& expr) {
 
 absl::StatusOr<Scope> Analyzer::Imported(const SubqueryClause& call, const SingleQuery& part,
                                          const Scope& outer) {
-  GRAPHDB_RETURN_IF_ERROR(CheckColumnNames(part));
+  if (call.role == SubqueryClause::Role::kCall) GRAPHDB_RETURN_IF_ERROR(CheckColumnNames(part));
   std::vector<const Expr*> names;
   for (const ExprPtr& name : call.imports) names.push_back(name.get());
   bool all = call.imports_all;
@@ -191,7 +193,9 @@ absl::Status Analyzer::Visit(SubqueryClause& call) {
   call.writes = updates_ > updates;
   in_batches_ = in_batches;
   if (call.batches.has_value()) call.batches->graph_reads = analysis_.graph_reads;
-  for (const std::string& column : call.query->columns) {
+  for (std::string column : call.query->columns) {
+    if (call.role != SubqueryClause::Role::kCall)
+      column = ResultVariable(*call.query, call.slots.size());
     GRAPHDB_ASSIGN_OR_RETURN(call.slots.emplace_back(), DeclareNew(column, StaticType(), begin));
   }
   if (call.batches.has_value() && !call.batches->status.empty()) {

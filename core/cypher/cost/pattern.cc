@@ -414,7 +414,7 @@ bool PatternMayRead(const PathPattern& path, int slot) {
 
 bool ClauseMayRead(const Clause& clause, int slot) {
   const auto* match = std::get_if<MatchClause>(&clause.body);
-  if (match == nullptr) return true;
+  if (match == nullptr || match->search != nullptr) return true;
   return (match->where != nullptr && MayRead(*match->where, slot)) ||
          std::any_of(match->paths.begin(), match->paths.end(),
                      [slot](const PathPattern& path) { return PatternMayRead(path, slot); });
@@ -504,7 +504,7 @@ bool MayFail(const Expr& test) {
 bool MayCollide(const PatternHop& a, const PatternHop& b) {
   const std::vector<std::string>& x = a.relationship->types;
   const std::vector<std::string>& y = b.relationship->types;
-  return a.part == b.part &&
+  return a.part == b.part && a.relationship->mode != PathMode::kWalk &&
          (x.empty() || y.empty() ||
           std::find_first_of(x.begin(), x.end(), y.begin(), y.end()) != x.end());
 }

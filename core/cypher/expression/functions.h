@@ -198,6 +198,7 @@ struct FunctionSpec {
   bool binds = false;  // see Bound
   // If set, the parser replaces a call by this expression, in which $0 is the list of arguments.
   absl::string_view expansion = {};
+  absl::string_view same_as = {};  // if set, FindFunction gives the function of this name instead
 };
 
 // A function whose body receives every argument of the signature, as BindArguments leaves them.

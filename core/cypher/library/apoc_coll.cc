@@ -12,6 +12,7 @@
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/expression/list_index.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/lists.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/value/compare.h"
 
@@ -27,11 +28,6 @@ Result Filtered(EvalContext& context, const DatumList& items, Keep keep) {
     if (keep(item)) kept.push_back(item);
   }
   return Datum::List(std::move(kept));
-}
-
-Result Distinct(EvalContext& context, const DatumList& items) {
-  ValueSet seen;
-  return Filtered(context, items, [&seen](const Datum& item) { return seen.Insert(item); });
 }
 
 DatumList Joined(DatumList first, const DatumList& second) {
@@ -60,8 +56,6 @@ absl::StatusOr<ItemCounts> Tally(EvalContext& context, const DatumList& items) {
   }
   return counts;
 }
-
-bool IsBefore(const Datum& a, const Datum& b) { return OrderCompare(a, b) < 0; }
 
 Result ToSet(EvalContext& context, const Datum* args, size_t) {
   if (args[0].is_null()) return Datum();
@@ -143,9 +137,7 @@ Result Extreme(EvalContext&, const Datum* args, size_t) {
 }
 
 Result Sort(EvalContext& context, const Datum* args, size_t) {
-  DatumList items = ItemsOf(args[0]);
-  GRAPHDB_RETURN_IF_ERROR(SortCounted(context, items, IsBefore));
-  return Datum::List(std::move(items));
+  return Sorted(context, ItemsOf(args[0]));
 }
 
 // A key that begins with '^' sorts in ascending order. Null is less than any value.
@@ -271,17 +263,6 @@ Result FrequenciesAsMap(EvalContext& context, const Datum* args, size_t) {
     counts[JavaText(item)] = Count(count);
   }
   return Datum::Map(std::move(counts));
-}
-
-// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
-void AppendFlat(const DatumList& items, uint32_t levels, DatumList& flat) {
-  for (const Datum& item : items) {
-    if (item.is_list() && levels > 0) {
-      AppendFlat(item.list(), levels - 1, flat);
-    } else {
-      flat.push_back(item);
-    }
-  }
 }
 
 Result Flatten(EvalContext&, const Datum* args, size_t) {

@@ -20,6 +20,7 @@
 #include "core/cypher/library/function_tables.h"
 #include "core/cypher/library/text_chunks.h"
 #include "core/cypher/library/text_format.h"
+#include "core/cypher/library/texts.h"
 #include "core/cypher/library/unicode_text.h"
 #include "core/cypher/library/values.h"
 #include "core/cypher/parser/lexer.h"
@@ -28,21 +29,8 @@ namespace graphdb::cypher {
 namespace library {
 namespace {
 
-using Groups = std::vector<absl::string_view>;
-
-size_t OffsetIn(const std::string& text, absl::string_view part) {
-  return static_cast<size_t>(part.data() - text.data());
-}
-
 Result Join(EvalContext& context, const Datum* args, size_t) {
-  GRAPHDB_RETURN_IF_ERROR(AllowText(context, args[1].string().size(), args[0].list().size()));
-  std::string joined;
-  for (const Datum& item : args[0].list()) {
-    GRAPHDB_RETURN_IF_ERROR(CountVisit(context, item));
-    if (&item != args[0].list().data()) joined += args[1].string();
-    joined += PlainText(item);
-  }
-  return Datum::String(std::move(joined));
+  return JoinTexts(context, args[0].list(), args[1].string());
 }
 
 // As in Java, a limit of 0 drops empty parts at the end.
@@ -67,45 +55,8 @@ Result Split(EvalContext& context, const Datum* args, size_t count) {
   return Datum::List(std::move(parts));
 }
 
-// $1 is a group, and a backslash protects the next character.
-absl::Status AppendReplacement(absl::string_view with, const Groups& groups, std::string& out) {
-  for (size_t i = 0; i < with.size(); ++i) {
-    const bool more = i + 1 < with.size();
-    if (with[i] != '$' || !more || !absl::ascii_isdigit(static_cast<unsigned char>(with[i + 1]))) {
-      out += with[with[i] == '\\' && more ? ++i : i];
-      continue;
-    }
-    auto group = static_cast<size_t>(with[++i] - '0');
-    while (i + 1 < with.size() && absl::ascii_isdigit(static_cast<unsigned char>(with[i + 1]))) {
-      const size_t longer = group * 10 + static_cast<size_t>(with[i + 1] - '0');
-      if (longer >= groups.size()) break;
-      group = longer;
-      ++i;
-    }
-    if (group >= groups.size()) {
-      return InvalidArgument("apoc.text.replace",
-                             absl::StrCat("the expression has no group ", group));
-    }
-    absl::StrAppend(&out, groups[group]);
-  }
-  return absl::OkStatus();
-}
-
 Result Replace(EvalContext& context, const Datum* args, size_t) {
-  const std::string& text = args[0].string();
-  const std::string& with = args[2].string();
-  const auto references = static_cast<size_t>(std::count(with.begin(), with.end(), '$'));
-  std::string out;
-  size_t done = 0;
-  const auto found = [&](const Groups& groups) -> absl::Status {
-    GRAPHDB_RETURN_IF_ERROR(CountCopy(context, args[2]));
-    GRAPHDB_RETURN_IF_ERROR(AllowText(context, out.size() + references * groups[0].size()));
-    out.append(text, done, OffsetIn(text, groups[0]) - done);
-    done = OffsetIn(text, groups[0]) + groups[0].size();
-    return AppendReplacement(with, groups, out);
-  };
-  GRAPHDB_RETURN_IF_ERROR(ForEachMatch(text, args[1].string(), context, found));
-  return Datum::String(out.append(text, done));
+  return ReplaceMatches(context, "apoc.text.replace", args);
 }
 
 Result RegexGroups(EvalContext& context, const Datum* args, size_t) {

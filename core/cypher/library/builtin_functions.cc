@@ -34,24 +34,13 @@ constexpr FunctionSpec kAggregates[] = {
 absl::Span<const FunctionSpec> Aggregates() { return kAggregates; }
 
 using Part = absl::Span<const FunctionSpec> (*)();
-constexpr Part kParts[] = {Aggregates,
-                           GraphFunctions,
-                           ListFunctions,
-                           StringFunctions,
-                           MathFunctions,
-                           TemporalFunctions,
-                           SpatialFunctions,
-                           SyntaxFunctions,
-                           VectorFunctions,
-                           ApocCollFunctions,
-                           ApocMapFunctions,
-                           ApocTextFunctions,
-                           ApocSimilarityFunctions,
-                           ApocConvertFunctions,
-                           ApocDateFunctions,
-                           ApocElementFunctions,
-                           ApocUtilFunctions,
-                           ApocAggFunctions};
+constexpr Part kParts[] = {
+    Aggregates,           GraphFunctions,    ListFunctions,        StringFunctions,
+    MathFunctions,        TemporalFunctions, SpatialFunctions,     SyntaxFunctions,
+    VectorFunctions,      CollFunctions,     GqlFunctions,         FormatFunctions,
+    ApocCollFunctions,    ApocMapFunctions,  ApocTextFunctions,    ApocSimilarityFunctions,
+    ApocConvertFunctions, ApocDateFunctions, ApocElementFunctions, ApocUtilFunctions,
+    ApocAggFunctions};
 
 }  // namespace
 
@@ -66,7 +55,8 @@ std::vector<const FunctionSpec*> BuiltinFunctions() {
 const FunctionSpec* FindFunction(absl::string_view name) {
   for (const Part part : kParts) {
     for (const FunctionSpec& spec : part()) {
-      if (absl::EqualsIgnoreCase(spec.name, name)) return &spec;
+      if (!absl::EqualsIgnoreCase(spec.name, name)) continue;
+      return spec.same_as.empty() ? &spec : FindFunction(spec.same_as);
     }
   }
   return nullptr;

@@ -1,4 +1,6 @@
-// db.index.vector: exact search for the nearest vectors (rule X10).
+// db.index.vector and SEARCH: exact search for the nearest vectors (rule X10).
+#include "core/cypher/library/db_vector.h"
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -17,6 +19,7 @@
 #include "core/cypher/library/index_options.h"
 #include "core/cypher/library/procedure_tables.h"
 #include "core/cypher/library/values.h"
+#include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
@@ -32,11 +35,48 @@ constexpr Threshold kReadCoordinatesMax{"vector-read-coordinates", 256u << 10};
 constexpr size_t kCoordinatesPerRow = 64;  // of work
 constexpr size_t kBytesPerScored = 64;
 
+// One term of the filter of a SEARCH, as in db_vector.h.
+class FilterTerm {
+ public:
+  explicit FilterTerm(const DatumList& term)
+      : property_(term[0].string()), op_(term[1].string()), value_(term[2]) {
+    if (op_ == "IN") items_ = ValueSet(ItemsOf(value_));
+  }
+
+  const std::string& property() const { return property_; }
+
+  bool Accepts(const graph::Node& element) const {
+    const auto stored = element.properties.find(property_);
+    if (op_ == "IS NULL") return (stored == element.properties.end()) == value_.boolean();
+    if (stored == element.properties.end()) return false;
+    const Datum own = FromGraphValue(stored->second);
+    if (op_ == "IN") return items_.Contains(own) && Equals(own, own) == Ternary::kTrue;
+    if (op_ == "=") return Equals(own, value_) == Ternary::kTrue;
+    if (op_ == "<>") return Equals(own, value_) == Ternary::kFalse;
+    const Comparison less = op_ == "<" ? Comparison::kLess : Comparison::kLessEqual;
+    const Comparison greater = op_ == ">" ? Comparison::kGreater : Comparison::kGreaterEqual;
+    return Compare(op_[0] == '<' ? less : greater, own, value_) == Ternary::kTrue;
+  }
+
+ private:
+  std::string property_;
+  std::string op_;
+  Datum value_;
+  ValueSet items_;  // of IN
+};
+
 // The best elements among those that have been scored.
 class Nearest {
  public:
-  Nearest(ProcedureCall& call, txn::VectorSearch search, size_t count)
-      : call_(call), search_(std::move(search)), count_(count) {}
+  Nearest(ProcedureCall& call, txn::VectorSearch search, size_t count,
+          std::vector<FilterTerm> filter)
+      : call_(call),
+        labels_(search.index.labels()),
+        filter_(std::move(filter)),
+        search_(std::move(search)),
+        count_(count) {
+    search_.index.more_labels.clear();  // the shards search one label at a time
+  }
 
   // Asks the shards for more and more candidates, until no other element can be among the best.
   txn::AsyncOr<std::vector<text::Hit>> Find() && {
@@ -44,12 +84,17 @@ class Nearest {
     for (size_t wanted = count_ + 1; !complete && wanted <= kCandidatesMax();
          wanted *= kCandidatesGrowth()) {
       search_.candidates = static_cast<uint32_t>(wanted);
-      GRAPHDB_CO_ASSIGN_OR_RETURN(txn::CandidatePage all, co_await ReadCandidates());
+      txn::CandidatePage all;
+      for (const std::string& label : labels_) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadCandidates(label, all));
+      }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await ScoreCandidates(std::move(all.candidates)));
       complete = !MayBeAmongBest(all.others_bound) || GRAPHDB_MUTANT("rule-X10.asks-for-more");
       if (!complete) GRAPHDB_COVER("query.more_vector_candidates");
     }
-    if (!complete) GRAPHDB_CO_RETURN_IF_ERROR(co_await ScoreAll());
+    for (size_t i = 0; !complete && i < labels_.size(); ++i) {
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await ScoreAll(i));
+    }
     std::sort_heap(best_.begin(), best_.end(), text::IsBetter);
     co_return std::move(best_);
   }
@@ -60,8 +105,8 @@ class Nearest {
     return bound >= 0 && (best_.size() < count_ || bound >= best_.front().score);
   }
 
-  txn::AsyncOr<txn::CandidatePage> ReadCandidates() {
-    txn::CandidatePage all;
+  Task<absl::Status> ReadCandidates(std::string label, txn::CandidatePage& all) {
+    search_.index.label = std::move(label);
     for (bool open = true; open; open = all.next.has_value()) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(txn::CandidatePage page,
                                   co_await call_.transaction().FindCandidates(search_, all.next));
@@ -70,7 +115,7 @@ class Nearest {
       all.others_bound = std::max(all.others_bound, page.others_bound);
       all.next = std::move(page.next);
     }
-    co_return all;
+    co_return absl::OkStatus();
   }
 
   // In the order of their bounds, so that most are never read.
@@ -95,28 +140,40 @@ class Nearest {
     }
   }
 
-  Task<absl::Status> ScoreAll() {
+  // The number of the first label of the index that it has, or the number of labels.
+  size_t FirstLabelOf(const graph::Node& element) const {
+    size_t i = 0;
+    while (i < labels_.size() && !element.HasLabel(labels_[i])) ++i;
+    return i;
+  }
+
+  Task<absl::Status> ScoreAll(size_t label) {
     txn::ElementSearch all;
-    all.label = search_.index.label;
+    all.label = labels_[label];
     all.relationships = search_.index.relationships;
     std::optional<std::string> cursor;
     for (bool open = true; open; open = cursor.has_value()) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(txn::ElementPage page,
                                   co_await call_.transaction().FindElements(all, cursor));
       std::vector<graph::Node> elements = txn::TakeElements(&page);
-      std::erase_if(elements,
-                    [this](const graph::Node& one) { return scored_.contains(one.id.value()); });
+      std::erase_if(elements, [this, label](const graph::Node& one) {
+        return scored_.contains(one.id.value()) || FirstLabelOf(one) < label;
+      });
       GRAPHDB_CO_RETURN_IF_ERROR(co_await Score(elements));
       cursor = std::move(page.next);
     }
     co_return absl::OkStatus();
   }
 
-  // Unset for an element that is not in the index. A candidate may have left it.
+  // Unset for an element that is not in the index, which a candidate may have left, or that fails
+  // the filter.
   std::optional<double> ScoreOf(const graph::Node& element) const {
     const auto value = element.properties.find(search_.index.properties[0]);
-    if (value == element.properties.end() || !element.HasLabel(search_.index.label))
+    const auto accepts = [&element](const FilterTerm& term) { return term.Accepts(element); };
+    if (value == element.properties.end() || FirstLabelOf(element) == labels_.size() ||
+        !std::ranges::all_of(filter_, accepts)) {
       return std::nullopt;
+    }
     const std::optional<graph::Vector> vector =
         graph::VectorOf(value->second, search_.query.size());
     if (!vector.has_value()) return std::nullopt;
@@ -141,6 +198,8 @@ class Nearest {
   }
 
   ProcedureCall& call_;
+  const std::vector<std::string> labels_;
+  const std::vector<FilterTerm> filter_;
   txn::VectorSearch search_;
   const size_t count_;
   std::vector<text::Hit> best_;  // a heap with the worst one first
@@ -172,21 +231,65 @@ absl::StatusOr<graph::Vector> QueryVectorOf(const ProcedureCall& call,
   return query;
 }
 
-template <bool kOfRelationships>
-Task<absl::Status> QueryVectors(ProcedureCall& call) {
+Task<absl::Status> YieldNearest(ProcedureCall& call, graph::IndexDefinition index,
+                                std::vector<FilterTerm> filter) {
+  const bool relationships = index.relationships;
   txn::VectorSearch search;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(
-      search.index, co_await IndexOfCall(call, graph::IndexKind::kVector, kOfRelationships));
+  search.index = std::move(index);
   GRAPHDB_CO_ASSIGN_OR_RETURN(search.query, QueryVectorOf(call, search.index));
   const double count = call[1].number();  // JavaScript sends whole numbers as floats
   if (count < 0 || count != std::floor(count)) {
     co_return InvalidArgument(call.name(), "the number of neighbors must be a whole number from 0");
   }
-  Nearest nearest(call, std::move(search), static_cast<size_t>(std::min(count, 1e15)));
+  Nearest nearest(call, std::move(search), static_cast<size_t>(std::min(count, 1e15)),
+                  std::move(filter));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<text::Hit> hits,
                               co_await std::move(nearest).Find());
-  co_return co_await YieldHits(call, kOfRelationships, hits);
+  co_return co_await YieldHits(call, relationships, hits);
 }
+
+template <bool kOfRelationships>
+Task<absl::Status> QueryVectors(ProcedureCall& call) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(
+      graph::IndexDefinition index,
+      co_await IndexOfCall(call, graph::IndexKind::kVector, kOfRelationships));
+  co_return co_await YieldNearest(call, std::move(index), std::vector<FilterTerm>());
+}
+
+absl::StatusOr<std::vector<FilterTerm>> FilterOf(const DatumList& terms,
+                                                 const graph::IndexDefinition& index) {
+  std::vector<FilterTerm> filter;
+  for (const Datum& term : terms) {
+    const std::string& property = filter.emplace_back(term.list()).property();
+    const auto end = index.properties.end();
+    if (std::find(index.properties.begin() + 1, end, property) != end) continue;
+    return WithNeo4jCode(
+        RuntimeError("SemanticError", "PropertyNotFound",
+                     absl::StrCat("SEARCH cannot filter by `", property, "`, because the index `",
+                                  index.name, "` does not list it in WITH [...]")),
+        "ClientError.Statement.PropertyNotFound");
+  }
+  return filter;
+}
+
+Task<absl::Status> Search(ProcedureCall& call) {
+  absl::StatusOr<graph::IndexDefinition> index =
+      co_await IndexOfCall(call, graph::IndexKind::kVector, call[4].boolean());
+  if (std::optional<Error> error = ErrorOf(index.status())) {
+    if (error->detail == "ProcedureCallFailed") error->detail = "IndexNotFound";
+    co_return MakeError(*error);
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR(index.status());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<FilterTerm> filter, FilterOf(call[3].list(), *index));
+  if (call[2].is_null()) co_return absl::OkStatus();
+  co_return co_await YieldNearest(call, *std::move(index), std::move(filter));
+}
+
+constexpr BuiltinProcedure kSearch = {
+    "SEARCH(index :: STRING, limit :: INTEGER | FLOAT, vector :: LIST<INTEGER | FLOAT> | NULL, "
+    "filter :: LIST<ANY>, ofRelationships :: BOOLEAN) :: (element :: NODE | RELATIONSHIP, score :: "
+    "FLOAT)",
+    ProcedureMode::kRead, "", Search};
 
 Task<absl::Status> CreateNodeIndex(ProcedureCall& call) {
   SchemaCommands* const schema = call.options().schema;
@@ -223,6 +326,8 @@ constexpr BuiltinProcedure kVectorProcedures[] = {
 
 }  // namespace
 }  // namespace library
+
+const BuiltinProcedure& SearchProcedure() { return library::kSearch; }
 
 absl::Span<const BuiltinProcedure> VectorProcedures() { return library::kVectorProcedures; }
 

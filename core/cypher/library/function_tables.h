@@ -15,6 +15,9 @@ absl::Span<const FunctionSpec> TemporalFunctions();
 absl::Span<const FunctionSpec> SpatialFunctions();
 absl::Span<const FunctionSpec> SyntaxFunctions();
 absl::Span<const FunctionSpec> VectorFunctions();
+absl::Span<const FunctionSpec> CollFunctions();
+absl::Span<const FunctionSpec> GqlFunctions();
+absl::Span<const FunctionSpec> FormatFunctions();
 
 // library/apoc_*.cc
 absl::Span<const FunctionSpec> ApocAggFunctions();

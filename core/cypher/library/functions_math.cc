@@ -132,6 +132,10 @@ Result Round(EvalContext&, const Datum* args, size_t count) {
 }
 
 double Cotangent(double value) { return 1.0 / std::tan(value); }
+// As in Neo4j, it is not defined at 0.
+double HyperbolicCotangent(double value) {
+  return value == 0 ? std::nan("") : 1.0 / std::tanh(value);
+}
 double Haversine(double value) { return (1.0 - std::cos(value)) / 2.0; }
 double Degrees(double value) { return value * 180.0 / M_PI; }
 double Radians(double value) { return value * M_PI / 180.0; }
@@ -199,6 +203,14 @@ constexpr FunctionSpec kSpecs[] = {
      Apply<std::acos>, kOnShards},
     {"Trigonometric", "atan(input :: INTEGER | FLOAT) :: FLOAT", "The arctangent, in radians.",
      Apply<std::atan>, kOnShards},
+    {"Trigonometric", "sinh(input :: INTEGER | FLOAT) :: FLOAT", "The hyperbolic sine.",
+     Apply<std::sinh>},
+    {"Trigonometric", "cosh(input :: INTEGER | FLOAT) :: FLOAT", "The hyperbolic cosine.",
+     Apply<std::cosh>},
+    {"Trigonometric", "tanh(input :: INTEGER | FLOAT) :: FLOAT", "The hyperbolic tangent.",
+     Apply<std::tanh>},
+    {"Trigonometric", "coth(input :: INTEGER | FLOAT) :: FLOAT", "The hyperbolic cotangent.",
+     Apply<HyperbolicCotangent>},
     {"Trigonometric", "haversin(input :: INTEGER | FLOAT) :: FLOAT",
      "Half the versine of an angle in radians.", Apply<Haversine>, kOnShards},
     {"Trigonometric", "degrees(input :: INTEGER | FLOAT) :: FLOAT", "Converts radians to degrees.",

@@ -147,17 +147,27 @@ Result Split(EvalContext& context, const Datum* args, size_t) {
   return Datum::List(std::move(parts));
 }
 
-Result Replace(EvalContext& context, const Datum* args, size_t) {
+Result Replace(EvalContext& context, const Datum* args, size_t count) {
   if (!args[0].is_string() || !args[1].is_string() || !args[2].is_string()) {
     return Wrong("replace() takes three strings");
   }
   const std::string& text = args[0].string();
   const std::string& old = args[1].string();
   const std::string& fresh = args[2].string();
-  if (old.empty()) return args[0];
+  const int64_t limit = count > 3 ? IntegerArgument(args[3]).value_or(-1) : INT64_MAX;
+  if (limit < 0) {
+    return RuntimeError("ArgumentError", "NumberOutOfRange",
+                        "the limit of replace() is an integer, 0 or more");
+  }
+  // The occurrence after the one at `at`. An empty string occurs before and after each character.
+  const auto next = [&](size_t at) {
+    if (!old.empty()) return FindText(text, old, at + old.size());
+    return at < text.size() ? at + OffsetOf(absl::string_view(text).substr(at), 1) : text.npos;
+  };
+  const size_t first = old.empty() ? 0 : FindText(text, old);
   uint64_t size = text.size();
-  for (size_t at = FindText(text, old); at != text.npos;
-       at = FindText(text, old, at + old.size())) {
+  int64_t found = 0;
+  for (size_t at = first; at != text.npos && found < limit; at = next(at), ++found) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     size = size - old.size() + fresh.size();
   }
@@ -168,7 +178,7 @@ Result Replace(EvalContext& context, const Datum* args, size_t) {
   std::string out;
   out.reserve(size);
   size_t done = 0;
-  for (size_t at = FindText(text, old); at != text.npos; at = FindText(text, old, done)) {
+  for (size_t at = first; found > 0; at = next(at), --found) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1));
     out.append(text, done, at - done).append(fresh);
     done = at + old.size();
@@ -223,8 +233,10 @@ constexpr FunctionSpec kSpecs[] = {
      "The last characters of a string.", Right, kOnShards},
     {"String", "split(original :: STRING, delimiter :: STRING | LIST<STRING>) :: LIST<STRING>",
      "The parts of a string between its delimiters.", Split, kOnShards},
-    {"String", "replace(original :: STRING, search :: STRING, replace :: STRING) :: STRING",
-     "Replaces each occurrence of a string.", Replace, kOnShards},
+    {"String",
+     "replace(original :: STRING, search :: STRING, replace :: STRING, [limit :: INTEGER]) :: "
+     "STRING",
+     "Replaces each occurrence of a string, or the first few.", Replace, kOnShards},
     {"String", "trim(input :: STRING) :: STRING",
      "Removes white space from both ends. trim([BOTH, LEADING or TRAILING] [characters] FROM "
      "input) also works.",

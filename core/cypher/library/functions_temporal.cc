@@ -5,6 +5,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/temporal_fields.h"
 #include "core/cypher/library/function_tables.h"
+#include "core/cypher/library/functions_format.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/calendar.h"
 #include "core/graph/temporal_math.h"
@@ -51,6 +52,7 @@ Result Clock(EvalContext& context, const Datum* args, size_t count) {
 
 template <Kind kKind>
 Result Make(EvalContext& context, const Datum* args, size_t count) {
+  if (count == 2) return ParseWithPattern(kKind, args[0], args[1]);
   if (count == 0 || args[0].is_map()) return Clock<kKind>(context, args, count);
   if (args[0].is_string()) return Parsed(kKind, args[0].string());
   if (!IsInstant(args[0])) return Expected("a string, a map, a date or a time", args[0]);
@@ -91,7 +93,8 @@ Result Timestamp(EvalContext& context, const Datum*, size_t) {
   return Datum::Integer(context.unix_ms);
 }
 
-Result MakeDuration(EvalContext&, const Datum* args, size_t) {
+Result MakeDuration(EvalContext&, const Datum* args, size_t count) {
+  if (count == 2) return ParseWithPattern(Kind::kDuration, args[0], args[1]);
   if (args[0].is_map()) return TemporalResult(BuildDuration(args[0].map()));
   if (args[0].is_duration()) return args[0];
   if (!args[0].is_string()) return Expected("a string or a map", args[0]);
@@ -106,7 +109,7 @@ Result Between(EvalContext&, const Datum* args, size_t) {
 }
 
 constexpr FunctionSpec kTemporalFunctions[] = {
-    {"Temporal", "date([input :: STRING | MAP | DATE]) :: DATE",
+    {"Temporal", "date([input :: STRING | MAP | DATE], [pattern :: STRING]) :: DATE",
      "A date, from text, from fields or from another temporal value. By default, the present one.",
      Make<Kind::kDate>, kClockByDefault},
     {"Temporal", "date.transaction([timezone :: STRING | MAP]) :: DATE",
@@ -118,7 +121,8 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      Clock<Kind::kDate, RealUnixMs>, kReadsClock},
     {"Temporal", "date.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: DATE",
      "Truncates a temporal value to a unit.", Truncated<Kind::kDate>, kClockByDefault},
-    {"Temporal", "localtime([input :: STRING | MAP | LOCAL TIME]) :: LOCAL TIME",
+    {"Temporal",
+     "localtime([input :: STRING | MAP | LOCAL TIME], [pattern :: STRING]) :: LOCAL TIME",
      "A time of day without a time zone, from text, from fields or from another temporal value. By "
      "default, the present one.",
      Make<Kind::kLocalTime>, kClockByDefault},
@@ -132,7 +136,7 @@ constexpr FunctionSpec kTemporalFunctions[] = {
     {"Temporal",
      "localtime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL TIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kLocalTime>, kClockByDefault},
-    {"Temporal", "time([input :: STRING | MAP | ZONED TIME]) :: ZONED TIME",
+    {"Temporal", "time([input :: STRING | MAP | ZONED TIME], [pattern :: STRING]) :: ZONED TIME",
      "A time of day with an offset from UTC, from text, from fields or from another temporal "
      "value. By default, the present one.",
      Make<Kind::kTime>, kClockByDefault},
@@ -145,7 +149,9 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "The time of this call.", Clock<Kind::kTime, RealUnixMs>, kReadsClock},
     {"Temporal", "time.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: ZONED TIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kTime>, kClockByDefault},
-    {"Temporal", "localdatetime([input :: STRING | MAP | LOCAL DATETIME]) :: LOCAL DATETIME",
+    {"Temporal",
+     "localdatetime([input :: STRING | MAP | LOCAL DATETIME], [pattern :: STRING]) :: LOCAL "
+     "DATETIME",
      "A date and time without a time zone, from text, from fields or from another temporal value. "
      "By default, the present one.",
      Make<Kind::kLocalDateTime>, kClockByDefault},
@@ -159,7 +165,8 @@ constexpr FunctionSpec kTemporalFunctions[] = {
     {"Temporal",
      "localdatetime.truncate(unit :: STRING, [input :: ANY], [fields :: MAP]) :: LOCAL DATETIME",
      "Truncates a temporal value to a unit.", Truncated<Kind::kLocalDateTime>, kClockByDefault},
-    {"Temporal", "datetime([input :: STRING | MAP | ZONED DATETIME]) :: ZONED DATETIME",
+    {"Temporal",
+     "datetime([input :: STRING | MAP | ZONED DATETIME], [pattern :: STRING]) :: ZONED DATETIME",
      "A date and time with a time zone, from text, from fields or from another temporal value. By "
      "default, the present one.",
      Make<Kind::kDateTime>, kClockByDefault},
@@ -179,7 +186,7 @@ constexpr FunctionSpec kTemporalFunctions[] = {
      "The instant at a time since 1970.", FromEpochMillis},
     {"Scalar", "timestamp() :: INTEGER",
      "The milliseconds from 1970 to the start of the statement.", Timestamp, kReadsClock},
-    {"Temporal", "duration(input :: STRING | MAP | DURATION) :: DURATION",
+    {"Temporal", "duration(input :: STRING | MAP | DURATION, [pattern :: STRING]) :: DURATION",
      "A duration, from text or from fields.", MakeDuration},
     {"Temporal",
      "duration.between(from :: DATE | ZONED TIME | LOCAL TIME | ZONED DATETIME | LOCAL DATETIME, "

@@ -76,6 +76,12 @@ absl::Status IgnoreNumber(absl::string_view key, const Datum& value, IndexDefini
   return value.is_number() ? absl::OkStatus() : BadOption(key, "must be a number");
 }
 
+absl::Status IgnoreQuantization(absl::string_view key, const Datum& value, IndexDefinition&) {
+  const std::string name = value.is_string() ? absl::AsciiStrToLower(value.string()) : "";
+  if (name == "none" || name == "scalar" || name == "binary") return absl::OkStatus();
+  return BadOption(key, "must be 'none', 'scalar' or 'binary'");
+}
+
 absl::Status IgnoreCorner(absl::string_view key, const Datum& value, IndexDefinition&) {
   const auto is_number = [](const Datum& item) { return item.is_number(); };
   if (value.is_list() && absl::c_all_of(value.list(), is_number)) return absl::OkStatus();
@@ -95,6 +101,8 @@ constexpr Setting kSettings[] = {
     {IndexKind::kVector, "vector.dimensions", SetDimensions},
     {IndexKind::kVector, "vector.similarity_function", SetSimilarity},
     {IndexKind::kVector, "vector.quantization.enabled", IgnoreFlag},
+    {IndexKind::kVector, "vector.quantization.type", IgnoreQuantization},
+    {IndexKind::kVector, "vector.default_search_expansion_factor", IgnoreNumber},
     {IndexKind::kVector, "vector.hnsw.m", IgnoreNumber},
     {IndexKind::kVector, "vector.hnsw.ef_construction", IgnoreNumber},
     {IndexKind::kPoint, "spatial.cartesian.min", IgnoreCorner},

@@ -53,8 +53,15 @@ Datum CreateStatementOf(const graph::IndexDefinition& index) {
   const std::string subject =
       absl::StrCat(QuoteIdentifier(index.name), index.relationships ? " FOR ()-[r" : " FOR (n",
                    labels, index.relationships ? "]-()" : ")");
-  const std::string properties =
-      QuotedAll(index.properties, index.relationships ? "r." : "n.", ", ");
+  const absl::string_view owner = index.relationships ? "r." : "n.";
+  std::vector<std::string> indexed = index.properties;
+  std::string filtered;
+  if (index.kind == graph::IndexKind::kVector && indexed.size() > 1) {
+    const std::vector<std::string> others(indexed.begin() + 1, indexed.end());
+    filtered = absl::StrCat(" WITH [", QuotedAll(others, owner, ", "), "]");
+    indexed.resize(1);
+  }
+  const std::string properties = QuotedAll(indexed, owner, ", ");
   if (index.is_constraint()) {
     return Datum::String(absl::StrCat("CREATE CONSTRAINT ", subject, " REQUIRE (", properties,
                                       ") IS ", RequirementOf(index)));
@@ -62,7 +69,7 @@ Datum CreateStatementOf(const graph::IndexDefinition& index) {
   const bool listed = index.kind == graph::IndexKind::kFullText;
   return Datum::String(absl::StrCat("CREATE ", IndexTypeOf(index), " INDEX ", subject,
                                     listed ? " ON EACH [" : " ON (", properties, listed ? "]" : ")",
-                                    OptionsClauseOf(index)));
+                                    filtered, OptionsClauseOf(index)));
 }
 
 Datum NamesOrNull(const std::vector<std::string>& names) {

@@ -93,7 +93,9 @@ class PieceWriter {
       case 'W':
         return (sunday - PatternCalendar::SundayOf(value_.days - date_.day + 1)) / 7 + 1;
       case 'F':
-        return (pattern_.is_simple() ? (date_.day - 1) / 7 : (date_.day - 1) % 7) + 1;
+        return (pattern_.is_simple() || pattern_.strict ? (date_.day - 1) / 7
+                                                        : (date_.day - 1) % 7) +
+               1;
       case 'Q':
         return (date_.month + 2) / 3;
       case 'e':
@@ -263,7 +265,7 @@ absl::StatusOr<std::string> FormatTemporal(const graph::Temporal& value,
     } else if (HasFieldFor(piece, held)) {
       const std::string part = writer.TextOf(piece);
       text.append(piece.width - std::min(piece.width, part.size()), ' ').append(part);
-    } else if (!piece.is(kLettersOfZone) || !held.time) {
+    } else if (!piece.is(kLettersOfZone) || !held.time || pattern.strict) {
       return absl::InvalidArgumentError(
           absl::StrCat("a value of ", graph::TemporalKindName(value.kind), "() has no field '",
                        std::string(1, piece.letter), "'"));

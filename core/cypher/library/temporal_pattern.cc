@@ -90,7 +90,8 @@ constexpr NamedFormat kNamedFormats[] = {
 // Turns the text of a pattern into pieces.
 class PatternSplitter {
  public:
-  PatternSplitter(PatternDialect dialect, bool named) : dialect_(dialect), named_(named) {}
+  PatternSplitter(PatternDialect dialect, bool named, bool strict)
+      : dialect_(dialect), named_(named), strict_(strict) {}
 
   absl::StatusOr<std::vector<PatternPiece>> Split(absl::string_view format) && {
     bool quoted = false;
@@ -107,6 +108,7 @@ class PatternSplitter {
         at = end - 1;
       }
     }
+    if (quoted && strict_) return absl::InvalidArgumentError("a quote in the format is not closed");
     pieces_.insert(pieces_.end(), open_, {']', 1});
     return std::move(pieces_);
   }
@@ -121,9 +123,10 @@ class PatternSplitter {
 
   absl::Status AddLetters(char letter, size_t count) {
     const bool of_duration = dialect_ == PatternDialect::kDuration && !named_;
-    if (of_duration && !absl::StrContains(kDurationLetters, letter)) {
+    const bool refused = strict_ && (letter == 'f' || letter == 'I');
+    if (of_duration && (refused || !absl::StrContains(kDurationLetters, letter))) {
       pieces_.insert(pieces_.end(), count, {letter, 0});
-    } else if (!named_ && !absl::StrContains(kPatternLetters, letter)) {
+    } else if (refused || (!named_ && !absl::StrContains(kPatternLetters, letter))) {
       return absl::InvalidArgumentError(
           absl::StrCat("the letter '", std::string(1, letter),
                        "' is not supported in a date format; put literal text in single quotes"));
@@ -138,6 +141,7 @@ class PatternSplitter {
 
   const PatternDialect dialect_;
   const bool named_;
+  const bool strict_;
   std::vector<PatternPiece> pieces_;
   size_t open_ = 0;
   size_t width_ = 0;
@@ -149,21 +153,22 @@ bool TemporalPattern::IsNumber(const PatternPiece& piece) const {
   return piece.is("yuYdDgFwWHhkKmsSAnNJji") || (piece.is("MQe") && piece.count < 3);
 }
 
-absl::StatusOr<TemporalPattern> CompilePattern(absl::string_view format, PatternDialect dialect) {
+absl::StatusOr<TemporalPattern> CompilePattern(absl::string_view format, PatternDialect dialect,
+                                               bool strict) {
   if (format.size() > kPatternBytesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("a date format has at most ", kPatternBytesMax, " bytes"));
   }
-  TemporalPattern pattern{.dialect = dialect, .text = std::string(format)};
+  TemporalPattern pattern{.dialect = dialect, .text = std::string(format), .strict = strict};
   pattern.in_utc = absl::EqualsIgnoreCase(format, "iso_instant");
   bool named = false;
   for (const NamedFormat& one : kNamedFormats) {
-    if (!absl::EqualsIgnoreCase(pattern.text, one.name)) continue;
+    if (strict || !absl::EqualsIgnoreCase(pattern.text, one.name)) continue;
     format = one.pattern;
     named = true;
   }
   if (named && pattern.is_simple()) pattern.dialect = PatternDialect::kJavaTime;
-  GRAPHDB_ASSIGN_OR_RETURN(pattern.pieces, PatternSplitter(dialect, named).Split(format));
+  GRAPHDB_ASSIGN_OR_RETURN(pattern.pieces, PatternSplitter(dialect, named, strict).Split(format));
   return pattern;
 }
 

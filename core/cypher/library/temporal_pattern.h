@@ -44,13 +44,16 @@ struct TemporalPattern {
   std::vector<PatternPiece> pieces = {};  // the brackets are balanced
   std::string text = {};                  // as the user wrote it
   bool in_utc = false;
+  // As in Cypher's own functions: there are no named formats, and a text must match exactly.
+  bool strict = false;
 
   bool is_simple() const { return dialect == PatternDialect::kSimpleDate; }
   bool IsNumber(const PatternPiece& piece) const;
 };
 
 // A named format is never of the dialect kSimpleDate.
-absl::StatusOr<TemporalPattern> CompilePattern(absl::string_view format, PatternDialect dialect);
+absl::StatusOr<TemporalPattern> CompilePattern(absl::string_view format, PatternDialect dialect,
+                                               bool strict = false);
 
 inline constexpr absl::string_view kMonthNames[] = {
     "January", "February", "March",     "April",   "May",      "June",

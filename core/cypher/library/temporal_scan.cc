@@ -127,12 +127,12 @@ class FieldScanner {
       case 'G':
         return ReadName('G', kFullEraNames, false) || ReadName('G', kEraNames, false);
       case 'M':
-        return ReadName('M', kMonthNames, true);
+        return ReadCalendarName('M', kMonthNames, piece);
       case 'Q':
         return ReadName('Q', kFullQuarterNames, false) || ReadName('Q', kQuarterNames, false);
       case 'E':
       case 'e':
-        return ReadName('i', kDayNames, true);
+        return ReadCalendarName('i', kDayNames, piece);
       case 'a':
         return ReadName('a', kHalfDayNames, false);
       case 'B':
@@ -159,6 +159,17 @@ class FieldScanner {
     return std::min(digits, pieces[at].is("N") ? kNanoOfDayDigitsMax : kScannedDigitsMax);
   }
 
+  // One letter takes any number of digits, and several take as many as they are. A year of three or
+  // more letters, the day of the year and the like may also have more.
+  bool HasExactDigits(size_t at) const {
+    const PatternPiece& piece = pattern_.pieces[at];
+    const size_t digits = DigitsOf(at);
+    if (digits == 0) return true;  // a sign, or no number at all
+    const bool may_be_longer =
+        piece.is("yuY") ? piece.count != 2 : piece.count == 1 || piece.is("DAnNg");
+    return may_be_longer && !piece.is("S") ? digits >= piece.count : digits == piece.count;
+  }
+
   bool ReadFraction(size_t digits) {
     digits = std::min(digits, LeadingDigits(fields_.rest));
     int64_t nanos = TakeDigits(fields_.rest, digits);
@@ -170,6 +181,7 @@ class FieldScanner {
   bool ReadNumber(size_t at) {
     const PatternPiece& piece = pattern_.pieces[at];
     const bool simple = pattern_.is_simple();
+    if (pattern_.strict && !HasExactDigits(at)) return false;
     if (piece.is("S") && !simple) return ReadFraction(DigitsOf(at));
     const bool year = piece.is(simple ? "yY" : "yuYJ");
     const bool negative =
@@ -184,6 +196,7 @@ class FieldScanner {
     if (piece.is("S")) {
       fields_.Set('n', number * 1'000'000);
     } else if (piece.is("hK")) {
+      if (pattern_.strict && number > (piece.is("h") ? 12 : 11)) return false;
       fields_.Set('K', simple ? (piece.is("h") && number == 12 ? 0 : number) : number % 12);
     } else if (piece.is("k")) {
       fields_.Set('H', number == 24 ? 0 : number);
@@ -195,10 +208,19 @@ class FieldScanner {
     return digits > 0;
   }
 
+  bool ReadCalendarName(char letter, absl::Span<const absl::string_view> names,
+                        const PatternPiece& piece) {
+    if (!pattern_.strict) return ReadName(letter, names, true);
+    std::vector<absl::string_view> styled(names.begin(), names.end());
+    for (absl::string_view& name : styled) name = piece.count < 4 ? name.substr(0, 3) : name;
+    return ReadName(letter, styled, false);
+  }
+
   bool ReadName(char letter, absl::Span<const absl::string_view> names, bool abbreviated) {
     for (size_t i = 0; i < names.size(); ++i) {
       for (const absl::string_view name : {names[i], names[i].substr(0, abbreviated ? 3 : 99)}) {
         if (!absl::StartsWithIgnoreCase(fields_.rest, name)) continue;
+        if (pattern_.strict && !absl::StartsWith(fields_.rest, name)) continue;
         fields_.rest.remove_prefix(name.size());
         fields_.Set(letter, static_cast<int64_t>(i) + 1);
         return true;
@@ -384,28 +406,43 @@ absl::StatusOr<graph::Temporal> CheckedValue(const ScannedFields& fields,
   return value;
 }
 
+// A date or a time counts as given only if the fields determine it, and they must agree.
+absl::Status KeepWholeParts(const ScannedFields& fields, const TemporalPattern& pattern,
+                            TemporalParts& given) {
+  const bool has_day = fields.Has('D') || (fields.Has('M') && fields.Has('d'));
+  const bool in_week = fields.Has('Y') && fields.Has('w') && fields.Has('i');
+  given.date = fields.Has('g') || (fields.Has('y') && has_day) || in_week;
+  given.time = fields.HasAny("HAN") || (fields.Has('K') && fields.HasAny("aB"));
+  if (!given.date || !fields.Has('i')) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const int64_t days, CheckedDays(fields, PatternCalendar(pattern)));
+  if (days - PatternCalendar::SundayOf(days) == DaysAfterSunday(fields)) return absl::OkStatus();
+  return absl::InvalidArgumentError("the date is on another day of the week");
+}
+
 }  // namespace
 
 absl::StatusOr<ScannedTemporal> ScanTemporal(absl::string_view text, const TemporalPattern& pattern,
                                              const graph::Zone& zone, int64_t unix_ms) {
   const std::optional<ScannedFields> fields = FieldScanner(pattern, zone).Scan(text);
   const bool whole = fields.has_value() && fields->rest.empty();
-  if (!whole && absl::StartsWithIgnoreCase(pattern.text, "iso_") && absl::StrContains(text, 'T')) {
+  if (!whole && !pattern.strict && absl::StartsWithIgnoreCase(pattern.text, "iso_") &&
+      absl::StrContains(text, 'T')) {
     GRAPHDB_ASSIGN_OR_RETURN(graph::Temporal value,
                              graph::ParseTemporal(graph::TemporalKind::kDateTime, text, zone));
     return ScannedTemporal{std::move(value), {}};
   }
-  if (!fields.has_value()) {
+  if (!fields.has_value() || (pattern.strict && !whole)) {
     return absl::InvalidArgumentError(
         absl::StrCat("the text does not have the date format '", pattern.text, "'"));
   }
   if (pattern.is_simple())
     return ScannedTemporal{LenientValue(*fields, pattern, zone, unix_ms), {}};
   GRAPHDB_ASSIGN_OR_RETURN(graph::Temporal value, CheckedValue(*fields, pattern, zone));
-  const TemporalParts given = {.date = fields->HasAny("yYJMdDg"),
-                               .time = fields->HasAny("HKAN"),
-                               .zone = fields->offset.has_value() || fields->zone.has_value(),
-                               .zone_name = fields->zone.has_value()};
+  TemporalParts given = {.date = fields->HasAny("yYJMdDg"),
+                         .time = fields->HasAny("HKAN"),
+                         .zone = fields->offset.has_value() || fields->zone.has_value(),
+                         .zone_name = fields->zone.has_value()};
+  if (pattern.strict) GRAPHDB_RETURN_IF_ERROR(KeepWholeParts(*fields, pattern, given));
   return ScannedTemporal{std::move(value), given};
 }
 

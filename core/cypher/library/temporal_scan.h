@@ -22,8 +22,9 @@ struct ScannedTemporal {
 };
 
 // What the text leaves out is that of 1970-01-01T00:00 in `zone`. Text after the end of the pattern
-// is ignored. In the dialect kSimpleDate, a field that is out of range carries over, and a year of
-// two digits lies at most 80 years before `unix_ms` and less than 20 after it.
+// is ignored, unless the pattern is strict. In the dialect kSimpleDate, a field that is out of
+// range carries over, and a year of two digits lies at most 80 years before `unix_ms` and less than
+// 20 after it.
 absl::StatusOr<ScannedTemporal> ScanTemporal(absl::string_view text, const TemporalPattern& pattern,
                                              const graph::Zone& zone, int64_t unix_ms);
 

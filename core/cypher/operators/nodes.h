@@ -247,6 +247,8 @@ struct RepeatNode : PlanNode {
   bool into = false;
   bool reversed = false;  // walked from the right end of the pattern
   std::vector<int> unlike;
+  // A path for which one of these is not true is not extended. A filter behind it tests them again.
+  std::vector<const Expr*> prefix_tests;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PLAIN_ACCESS
 };

@@ -17,6 +17,7 @@
 #include "core/cypher/operators/path_reader.h"
 #include "core/cypher/operators/path_row.h"
 #include "core/cypher/operators/trail_finder.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -47,9 +48,10 @@ class RowSearch {
   enum class Progress : uint8_t { kGoesOn, kMustRead, kDone };
 
   RowSearch(ExecutionContext& context, const PathSearchNode& plan, const Datum* row,
-            PathBounds bounds)
+            PathBounds bounds, uint64_t count)
       : context_(context),
         plan_(plan),
+        count_(count),
         row_(row),
         bounds_(std::move(bounds)),
         reader_(context, plan) {
@@ -57,7 +59,7 @@ class RowSearch {
   }
 
   void Restart() {
-    const bool one = plan_.selector.count == 1 && !plan_.selector.groups;
+    const bool one = count_ == 1 && !plan_.selector.groups;
     graph_.emplace(context_, plan_, row_, bounds_,
                    one ? PathGraph::Keeps::kLean : PathGraph::Keeps::kFull);
   }
@@ -98,7 +100,7 @@ class RowSearch {
     }
     if (!finder_.has_value()) finder_.emplace(context_, reader_, full());
     finder_->Aim(end_, graph_->DistanceOf(target));
-    wanted_ = plan_.selector.count;
+    wanted_ = count_;
     in_length_ = false;
     trials_ = 1;
     co_return absl::OkStatus();
@@ -167,6 +169,7 @@ class RowSearch {
 
   ExecutionContext& context_;
   const PathSearchNode& plan_;
+  const uint64_t count_;  // of the selector
   const Datum* const row_;
   const PathBounds bounds_;
   PathReader reader_;
@@ -244,6 +247,8 @@ class PathSearch : public Operator {
   }
 
   Task<absl::Status> BeginSearches() {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t count,
+                                CountOf(plan_.selector, *context_.eval().parameters));
     const size_t first = next_row_;
     next_row_ = std::min(rows_.rows(), first + kSearchesTogether());
     std::vector<std::optional<PathBounds>> bounds(next_row_ - first);
@@ -255,7 +260,7 @@ class PathSearch : public Operator {
     for (size_t i = 0; i < bounds.size(); ++i) {
       std::optional<PathBounds>& own = bounds[i];
       if (own.has_value()) {
-        searches_.emplace_back(context_, plan_, rows_.row(first + i), *std::move(own));
+        searches_.emplace_back(context_, plan_, rows_.row(first + i), *std::move(own), count);
       }
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(bounds.size()));
@@ -303,6 +308,25 @@ bool HoldsRelationships(const RelationshipPattern& hop, int slot) {
 
 }  // namespace
 
+absl::StatusOr<uint64_t> CountOf(const PathSelector& selector, const DatumMap& parameters) {
+  if (selector.parameter.empty()) return selector.count;
+  const auto given = parameters.find(selector.parameter);
+  const bool is_integer = given != parameters.end() && given->second.is_integer();
+  if (is_integer && given->second.integer() > 0) {
+    return static_cast<uint64_t>(given->second.integer());
+  }
+  return RuntimeError(
+      is_integer ? "ArgumentError" : "TypeError",
+      is_integer ? "NumberOutOfRange" : "InvalidArgumentType",
+      absl::StrCat("the number of paths, $", selector.parameter, ", must be a positive integer"));
+}
+
+std::string DescribeCount(const PathSelector& selector) {
+  return absl::StrCat(
+      selector.parameter.empty() ? absl::StrCat(selector.count) : "$" + selector.parameter,
+      selector.groups ? " groups" : "");
+}
+
 std::unique_ptr<Operator> PathSearchNode::Open(ExecutionContext& context) const {
   return std::make_unique<PathSearch>(context, *this);
 }
@@ -348,8 +372,7 @@ void PathSearchNode::DeclareReads(DemandWalk& walk, Demand& demand) {
 }
 
 std::string PathSearchNode::Describe() const {
-  return absl::StrCat("PathSearch ", selector.count, selector.groups ? " groups" : "",
-                      two_sided ? " from both ends" : "",
+  return absl::StrCat("PathSearch ", DescribeCount(selector), two_sided ? " from both ends" : "",
                       check != 0 ? " by increasing length" : "");
 }
 

@@ -15,6 +15,10 @@
 
 namespace graphdb::cypher {
 
+// How many paths or groups it chooses. Fails if its parameter is no positive integer.
+absl::StatusOr<uint64_t> CountOf(const PathSelector& selector, const DatumMap& parameters);
+std::string DescribeCount(const PathSelector& selector);
+
 // All children but the first begin with `argument`. Child 0 stands for none in the members below.
 struct PathSearchNode : PlanNode {
   // One hop of the pattern: `min` to `max` repetitions of a fixed pattern.

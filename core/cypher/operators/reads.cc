@@ -242,6 +242,7 @@ void RepeatNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   inner.AddAll(unlike, Use::kIdentity);
   // The rows of one repetition are the argument of the next, whose conditions read these again.
   inner.AddAll(hop->repeated->needs, Use::kFull);
+  walk.ReadAll(prefix_tests, inner);
   walk.WalkInner(*this, argument, inner, demand);
 }
 

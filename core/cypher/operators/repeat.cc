@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/nodes.h"
 
@@ -43,7 +44,10 @@ class Repeat : public Operator {
         continue;
       }
       const size_t work = rows.rows() * (1 + levels_.size());
-      GRAPHDB_CO_RETURN_IF_ERROR(Take(std::move(rows), out));
+      std::vector<Link> links;
+      GRAPHDB_CO_RETURN_IF_ERROR(Take(rows, links, out));
+      if (!plan_.prefix_tests.empty()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Prune(rows, links));
+      GRAPHDB_CO_RETURN_IF_ERROR(Descend(std::move(rows), std::move(links)));
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(work));
     }
     co_return true;
@@ -54,7 +58,8 @@ class Repeat : public Operator {
   struct Link {
     size_t previous = 0;  // in the level below
     DatumList relationships;
-    DatumList items;  // one for each variable
+    DatumList items;               // one for each variable
+    std::vector<ElementId> nodes;  // of an acyclic path: those that it adds
   };
 
   // The rows after as many repetitions as there are levels below, and their next repetition. While
@@ -74,10 +79,10 @@ class Repeat : public Operator {
     if (level.matches == nullptr) level.matches = plan_.OpenChild(context_, 1);
   }
 
-  absl::Status Take(Batch rows, Batch* out) {
+  // Keeps the rows that are paths, each with its link, and emits those that are long enough.
+  absl::Status Take(Batch& rows, std::vector<Link>& links, Batch* out) {
     const uint64_t repetitions = levels_.size();
     std::vector<bool> kept(rows.rows());
-    std::vector<Link> links;
     for (size_t i = 0; i < rows.rows(); ++i) {
       Datum* const row = rows.row(i);
       GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(row[plan_.from_slot]));
@@ -89,7 +94,29 @@ class Repeat : public Operator {
       links.push_back(std::move(link));
     }
     rows.Keep(kept);
-    if (rows.empty() || repetitions == hop_.max) return absl::OkStatus();
+    return absl::OkStatus();
+  }
+
+  Task<absl::Status> Prune(Batch& rows, const std::vector<Link>& links) {
+    std::vector<bool> kept(rows.rows());
+    const auto test = [&](size_t i) -> absl::Status {
+      DatumList row(rows.row(i), rows.row(i) + plan_.width);
+      FillLists(links[i], row.data());
+      kept[i] = true;
+      for (const Expr* predicate : plan_.prefix_tests) {
+        GRAPHDB_ASSIGN_OR_RETURN(const Datum holds,
+                                 Evaluate(*predicate, row.data(), context_.eval()));
+        kept[i] = kept[i] && holds.is_boolean() && holds.boolean();
+      }
+      return absl::OkStatus();
+    };
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, rows.rows(), test));
+    rows.Keep(kept);
+    co_return absl::OkStatus();
+  }
+
+  absl::Status Descend(Batch rows, std::vector<Link> links) {
+    if (rows.empty() || levels_.size() == hop_.max) return absl::OkStatus();
     const Batch* const below = levels_.empty() ? nullptr : &levels_.back().rows;
     Level& level = levels_.emplace_back(context_, std::move(rows), std::move(links));
     const size_t cells = pattern_.path.relationships.size() + pattern_.variables.size();
@@ -123,11 +150,27 @@ class Repeat : public Operator {
                           !GRAPHDB_MUTANT("query.repeat-trails"));
         }
       });
-      if (used) return false;
+      if (used && hop_.mode != PathMode::kWalk) return false;
       link->relationships.push_back(row[one.slot]);
     }
+    if (hop_.mode == PathMode::kAcyclic && !AddNodes(row, link)) return false;
     for (const auto& variable : pattern_.variables) link->items.push_back(row[variable.item_slot]);
     row[entry_slot_] = Datum(row[exit_slot_]);
+    return true;
+  }
+
+  // False if the path has one of them already.
+  bool AddNodes(const Datum* row, Link* link) const {
+    const std::vector<NodePattern>& nodes = pattern_.path.nodes;
+    for (size_t i = 1; i < nodes.size(); ++i) {
+      const ElementId id = row[nodes[plan_.reversed ? i - 1 : i].slot].node()->node.id;
+      bool seen = id == row[plan_.from_slot].node()->node.id;
+      ForEachLink(*link, [&](const Link& earlier) {
+        seen = seen || std::ranges::find(earlier.nodes, id) != earlier.nodes.end();
+      });
+      if (seen) return false;
+      link->nodes.push_back(id);
+    }
     return true;
   }
 
@@ -136,7 +179,11 @@ class Repeat : public Operator {
     if (plan_.into && row[plan_.to_slot].node()->node.id != end.node()->node.id) return;
     Datum* const made = out->Add(row);
     if (!plan_.into) made[plan_.to_slot] = end;
-    // Lists are in the order of the pattern, whichever way it is walked.
+    FillLists(last, made);
+  }
+
+  // Lists are in the order of the pattern, whichever way it is walked.
+  void FillLists(const Link& last, Datum* made) const {
     std::vector<const Link*> links;
     ForEachLink(last, [&links](const Link& link) { links.push_back(&link); });
     if (!plan_.reversed) std::reverse(links.begin(), links.end());

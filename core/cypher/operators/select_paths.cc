@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/nodes.h"
+#include "core/cypher/operators/path_search.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -55,6 +56,7 @@ class SelectPaths : public Operator {
   }
 
   Task<absl::Status> Select(const Datum* row) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(selector_.count, CountOf(selector_, *context_.eval().parameters));
     Batch one(plan_.width);
     one.Add(row);
     context_.SetArgument(plan_.argument, &one);
@@ -97,7 +99,7 @@ class SelectPaths : public Operator {
   }
 
   const SelectPathsNode& plan_;
-  const PathSelector selector_;
+  PathSelector selector_;
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;    // of rows_
   MemoryCharge charge_;  // of best_, including the rows that better ones have replaced
@@ -114,8 +116,7 @@ std::unique_ptr<Operator> SelectPathsNode::Open(ExecutionContext& context) const
 
 std::string SelectPathsNode::Describe() const {
   const PathSelector selector = path->selector.value_or(PathSelector());
-  return absl::StrCat("SelectShortest ", selector.count, selector.groups ? " groups" : "",
-                      " of all matches");
+  return absl::StrCat("SelectShortest ", DescribeCount(selector), " of all matches");
 }
 
 }  // namespace graphdb::cypher

@@ -164,6 +164,8 @@ class Printer {
         if (expr.function->random || !expr.function->on_shards) {
           return Refuse();
         }
+        // An older release knows no limit.
+        if (expr.function->name == "replace" && args.size() > 3) return Refuse();
         return absl::StrCat(expr.function->name, "(", absl::StrJoin(args, ", "), ")");
       case ExprKind::kCase:
         return Case(expr, args);

@@ -1,6 +1,7 @@
 #include "core/cypher/parser/ast.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -150,6 +151,37 @@ bool IsCsvPosition(const Expr& expr) {
   return expr.kind == ExprKind::kFunction && expr.args.empty() &&
          (absl::EqualsIgnoreCase(expr.name, "linenumber") ||
           absl::EqualsIgnoreCase(expr.name, "file"));
+}
+
+const Expr* ListOfAllReduce(const Expr& expr) {
+  const bool is_one = expr.kind == ExprKind::kIndex && expr.name == kAllReduce;
+  return is_one && expr.args[0]->kind == ExprKind::kReduce ? expr.args[0]->args[1].get() : nullptr;
+}
+
+ExprPtr MakeExpr(ExprKind kind, uint32_t offset, std::string name) {
+  auto expr = std::make_unique<Expr>();
+  expr->kind = kind;
+  expr->begin = expr->end = offset;
+  expr->name = std::move(name);
+  return expr;
+}
+
+ExprPtr MakeLiteral(Datum value, uint32_t offset) {
+  ExprPtr expr = MakeExpr(ExprKind::kLiteral, offset);
+  expr->literal = std::move(value);
+  return expr;
+}
+
+ProjectionClause ImpliedWith(bool star) {
+  ProjectionClause with;
+  with.origin = ProjectionClause::Origin::kImplied;
+  with.star = star;
+  return with;
+}
+
+void AddItem(ExprPtr expr, std::string alias, ProjectionClause& projection) {
+  const uint32_t begin = expr->begin;
+  projection.items.push_back({std::move(expr), std::move(alias), /*has_alias=*/true, begin});
 }
 
 bool IsVariable(const Expr& expr) {

@@ -24,6 +24,7 @@
 namespace graphdb::cypher {
 
 struct BuiltinProcedure;
+struct CallClause;
 struct Expr;
 using ExprPtr = std::unique_ptr<Expr>;
 struct FunctionSpec;
@@ -133,6 +134,9 @@ bool SameExpr(const Expr& a, const Expr& b);
 
 enum class PatternDirection : uint8_t { kRight, kLeft, kBoth };
 
+// What a path may repeat: nodes but no relationships, both, or neither.
+enum class PathMode : uint8_t { kTrail, kWalk, kAcyclic };
+
 struct NodePattern {
   uint32_t begin = 0;
   std::string variable;  // empty: anonymous
@@ -163,6 +167,8 @@ struct RelationshipPattern {
   // If set, this hop of variable length stands for `min` to `max` matches of that pattern, and its
   // slot receives all their relationships. Only a MATCH clause has such a hop.
   std::unique_ptr<RepeatedPattern> repeated;
+  // A hop of variable length that is a walk has `repeated` and `max`.
+  PathMode mode = PathMode::kTrail;
 };
 
 // Of the matches between two nodes, the `count` shortest, or all that have one of the `count`
@@ -170,6 +176,7 @@ struct RelationshipPattern {
 struct PathSelector {
   uint64_t count = 1;
   bool groups = false;
+  std::string parameter = {};  // if set, its value takes the place of `count`
 };
 
 enum class Shortest : uint8_t { kNo, kOne, kAll };
@@ -181,9 +188,10 @@ struct PathPattern {
   int slot = kNoSlot;
   std::vector<NodePattern> nodes;  // one more than relationships
   std::vector<RelationshipPattern> relationships;
-  // Both only in a MATCH clause. The WHERE of that clause applies after the selector.
+  // These three only in a MATCH clause. The WHERE of that clause applies after the selector.
   ExprPtr where;
   std::optional<PathSelector> selector;
+  std::optional<PathMode> written_mode;
 
   PathPattern();
   ~PathPattern();
@@ -240,6 +248,8 @@ struct MatchClause {
   std::vector<PathPattern> paths;
   ExprPtr where;
   int row_slot = kNoSlot;  // of OPTIONAL MATCH: numbers the rows before
+  // SEARCH, as a call of SearchProcedure() that binds an element of the pattern beforehand.
+  std::unique_ptr<CallClause> search;
 };
 
 struct UnwindClause {
@@ -288,10 +298,14 @@ struct DeleteClause {
 // WITH, RETURN, and FINISH, which returns no items. After Analyze: `items` and `hidden` are
 // computed from the row before (or from groups) into slots 0..n-1 of a new row layout.
 struct ProjectionClause {
+  // kImplied stands for another piece of syntax, and so does not import variables into CALL { }.
+  enum class Origin : uint8_t { kWritten, kImplied, kLet };
+  Origin origin = Origin::kWritten;
   bool is_return = false;
   bool distinct = false;
   bool star = false;
   std::vector<ReturnItem> items;
+  std::optional<std::vector<ExprPtr>> group_by;  // Analyze turns it into a WITH of its own
   std::vector<SortItem> order_by;
   ExprPtr skip;
   ExprPtr limit;
@@ -342,6 +356,14 @@ struct InTransactions {
 
 // CALL { } or CALL (variables) { }.
 struct SubqueryClause {
+  // The other roles stand for WHEN, and for a UNION in braces or beside NEXT. Such a subquery is
+  // followed by a projection without items, to which Analyze adds its columns.
+  enum class Role : uint8_t {
+    kCall,
+    kEachRow,
+    kAllRows,  // each part of it receives all rows together
+  };
+  Role role = Role::kCall;
   bool optional = false;
   bool has_scope = false;  // otherwise a leading WITH imports variables
   bool imports_all = false;
@@ -438,6 +460,7 @@ struct SingleQuery {
 struct Query {
   std::vector<SingleQuery> parts;  // of UNION
   bool union_all = false;
+  bool conditional = false;  // the parts are the branches of a WHEN
   uint32_t begin = 0;
   // Set by Analyze.
   std::vector<std::string> columns;
@@ -459,6 +482,18 @@ struct Statement {
   bool reads_csv_position = false;  // it calls linenumber() or file()
   Query query;
 };
+
+// The name of the expression that the parser makes of allReduce(). Its args[0] is a kReduce.
+inline constexpr absl::string_view kAllReduce = "allReduce";
+// Null unless it is such an expression.
+const Expr* ListOfAllReduce(const Expr& expr);
+
+// For clauses and expressions that stand for other syntax at `offset`.
+ExprPtr MakeExpr(ExprKind kind, uint32_t offset, std::string name = "");
+ExprPtr MakeLiteral(Datum value, uint32_t offset);
+// WITH, so far without items.
+ProjectionClause ImpliedWith(bool star);
+void AddItem(ExprPtr expr, std::string alias, ProjectionClause& projection);
 
 bool IsVariable(const Expr& expr);
 // Whether it is a call of linenumber() or file().

@@ -116,6 +116,8 @@ class Lexer {
   }
 
  private:
+  static constexpr char kPlainBrace = '{';
+
   char Peek(size_t ahead = 0) const {
     return at_ + ahead < text_.size() ? text_[at_ + ahead] : '\0';
   }
@@ -157,6 +159,16 @@ class Lexer {
 
   absl::Status Next() {
     const char c = Peek();
+    if ((c == 's' || c == 'S') && (Peek(1) == '\'' || Peek(1) == '"')) {
+      ++at_;
+      return Text(Peek(), TokenKind::kTextFirst);
+    }
+    if (c == '{') braces_.push_back(kPlainBrace);
+    if (c == '}' && !braces_.empty()) {
+      const char quote = braces_.back();
+      braces_.pop_back();
+      if (quote != kPlainBrace) return Text(quote, TokenKind::kTextNext);
+    }
     if (IsIdentifierStart(c) || static_cast<unsigned char>(c) >= 0x80) return Identifier();
     if (absl::ascii_isdigit(c) || (c == '.' && absl::ascii_isdigit(Peek(1)) && !AfterOperand())) {
       return Number();
@@ -250,14 +262,24 @@ class Lexer {
                        absl::StrCat("'", text_.substr(begin_, end - begin_), "' is not a number"));
   }
 
-  absl::Status Quoted(char quote, TokenKind kind) {
+  // A part of an interpolated string.
+  absl::Status Text(char quote, TokenKind kind) {
+    GRAPHDB_RETURN_IF_ERROR(Quoted(quote, kind, /*ends_at_brace=*/true));
+    if (text_[at_ - 1] == '{') braces_.push_back(quote);
+    if (text_[at_ - 1] != '}') return absl::OkStatus();
+    return SyntaxError("UnexpectedSyntax", static_cast<uint32_t>(at_ - 1),
+                       "a brace in the text of an interpolated string needs a backslash before it");
+  }
+
+  absl::Status Quoted(char quote, TokenKind kind, bool ends_at_brace = false) {
     ++at_;
     while (at_ < text_.size()) {
+      const bool brace = text_[at_] == '{' || text_[at_] == '}';
       if (text_[at_] == '\\' && quote != '`') {
         at_ += 2;
       } else if (text_[at_] == quote && quote == '`' && Peek(1) == '`') {
         at_ += 2;
-      } else if (text_[at_] == quote) {
+      } else if (text_[at_] == quote || (ends_at_brace && brace)) {
         ++at_;
         Add(kind);
         return absl::OkStatus();
@@ -354,6 +376,7 @@ class Lexer {
   size_t at_ = 0;
   size_t begin_ = 0;
   std::vector<Token> tokens_;
+  std::string braces_;  // for each open brace, kPlainBrace or the quote of the string that it is in
 };
 
 absl::StatusOr<uint32_t> HexEscape(absl::string_view digits, size_t size, uint32_t offset) {
@@ -439,6 +462,13 @@ absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offs
     }
   }
   return out;
+}
+
+absl::StatusOr<std::string> UnquoteText(absl::string_view token, uint32_t offset) {
+  const uint32_t prefix = token[0] == '}' ? 0 : 1;
+  return UnquoteString(
+      absl::StrReplaceAll(token.substr(prefix), {{"\\\\", "\\\\"}, {"\\{", "{"}, {"\\}", "}"}}),
+      offset + prefix);
 }
 
 std::string QuoteIdentifier(absl::string_view name) {

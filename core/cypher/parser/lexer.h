@@ -27,6 +27,8 @@ absl::StatusOr<std::vector<Token>> Tokenize(absl::string_view text);
 // The contents of a string literal or of an escaped identifier (token with its
 // quotes). `offset` is where the token stands, for errors.
 absl::StatusOr<std::string> UnquoteString(absl::string_view token, uint32_t offset);
+// Likewise of a kTextFirst or kTextNext.
+absl::StatusOr<std::string> UnquoteText(absl::string_view token, uint32_t offset);
 std::string UnquoteIdentifier(absl::string_view token);
 // Any name as an escaped identifier.
 std::string QuoteIdentifier(absl::string_view name);

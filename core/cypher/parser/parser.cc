@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/parser/lexer.h"
@@ -10,6 +9,15 @@
 #include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
+namespace {
+
+bool Reads(const Clause& clause) {
+  return std::holds_alternative<MatchClause>(clause.body) ||
+         std::holds_alternative<UnwindClause>(clause.body) ||
+         std::holds_alternative<LoadCsvClause>(clause.body);
+}
+
+}  // namespace
 
 absl::Status Parser::NestingGuard::Check() const {
   if (parser_.nesting_ <= parser_.limits_.nesting_depth_max) return absl::OkStatus();
@@ -76,6 +84,7 @@ bool Parser::EndsOperand(size_t ahead) const {
     case TokenKind::kInteger:
     case TokenKind::kFloat:
     case TokenKind::kString:
+    case TokenKind::kTextFirst:
     case TokenKind::kParameter:
     case TokenKind::kLeftParen:
     case TokenKind::kLeftBracket:
@@ -143,47 +152,32 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
   return statement;
 }
 
-absl::StatusOr<Query> Parser::ParseQuery() {
-  NestingGuard guard(*this);
-  GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  Query query;
-  query.begin = Peek().begin;
-  std::optional<bool> all;
-  while (true) {
-    GRAPHDB_ASSIGN_OR_RETURN(SingleQuery part, ParseSingleQuery());
-    query.parts.push_back(std::move(part));
-    const uint32_t at = Peek().begin;
-    if (!TryKeyword(Keyword::kUnion)) break;
-    const bool this_all = TryKeyword(Keyword::kAll);
-    if (!this_all) TryKeyword(Keyword::kDistinct);
-    if (all.has_value() && *all != this_all) {
-      return SyntaxError("InvalidClauseComposition", at, "UNION and UNION ALL can't be mixed");
-    }
-    all = this_all;
-  }
-  query.union_all = all.value_or(false);
-  return query;
+absl::Status Parser::CountClauses(uint32_t count) {
+  clauses_ += count;
+  if (clauses_ <= limits_.clauses_max) return absl::OkStatus();
+  return WithOffset(
+      LimitError("clauses_max", absl::StrCat("the statement has more clauses than clauses_max = ",
+                                             limits_.clauses_max)),
+      Peek().begin);
 }
+
+bool Parser::AtEndOfPart() const { return AtWord("UNION NEXT WHEN ELSE"); }
 
 absl::StatusOr<SingleQuery> Parser::ParseSingleQuery() {
   SingleQuery query;
   GRAPHDB_RETURN_IF_ERROR(SkipUse());
-  while (true) {
-    const bool more = At(TokenKind::kIdentifier) && !AtKeyword(Keyword::kUnion);
-    if (!more && !query.clauses.empty()) break;
-    if (++clauses_ > limits_.clauses_max) {
-      return WithOffset(
-          LimitError("clauses_max",
-                     absl::StrCat("the statement has more clauses than clauses_max = ",
-                                  limits_.clauses_max)),
-          Peek().begin);
-    }
+  while (query.clauses.empty() || (At(TokenKind::kIdentifier) && !AtEndOfPart())) {
+    GRAPHDB_RETURN_IF_ERROR(CountClauses(1));
     GRAPHDB_ASSIGN_OR_RETURN(Clause clause, ParseClause());
+    if (Reads(clause) && !query.clauses.empty() && IsUpdate(query.clauses.back())) {
+      GRAPHDB_RETURN_IF_ERROR(CountClauses(1));
+      query.clauses.push_back({clause.begin, ImpliedWith(/*star=*/true)});
+    }
     query.clauses.push_back(std::move(clause));
     const auto* projection = std::get_if<ProjectionClause>(&query.clauses.back().body);
     if (projection != nullptr && projection->is_return) {
       const bool ends = At(TokenKind::kEnd) || At(TokenKind::kSemicolon) ||
-                        At(TokenKind::kRightBrace) || AtKeyword(Keyword::kUnion);
+                        At(TokenKind::kRightBrace) || AtEndOfPart();
       if (!ends)
         return Unexpected(projection->star || !projection->items.empty()
                               ? "the end of the query after RETURN"
@@ -191,40 +185,18 @@ absl::StatusOr<SingleQuery> Parser::ParseSingleQuery() {
       break;
     }
   }
-  GRAPHDB_RETURN_IF_ERROR(CheckClauseOrder(query));
+  GRAPHDB_RETURN_IF_ERROR(CheckLastClause(query.clauses.back()));
   return query;
 }
 
-// What the grammar says about the order of clauses: reading clauses after
-// writing ones need a WITH between, and a query ends in RETURN or a write.
-absl::Status Parser::CheckClauseOrder(const SingleQuery& query) const {
-  bool wrote = false;
-  for (const Clause& clause : query.clauses) {
-    const auto* projection = std::get_if<ProjectionClause>(&clause.body);
-    const bool reads = std::holds_alternative<MatchClause>(clause.body) ||
-                       std::holds_alternative<UnwindClause>(clause.body) ||
-                       std::holds_alternative<LoadCsvClause>(clause.body);
-    if (projection != nullptr || std::holds_alternative<SubqueryClause>(clause.body) ||
-        std::holds_alternative<CallClause>(clause.body)) {
-      wrote = false;
-    } else if (!reads) {
-      wrote = true;
-    } else if (wrote) {
-      return SyntaxError("InvalidClauseComposition", clause.begin,
-                         "WITH is required between a writing and a reading clause");
-    }
-  }
-  const Clause& last = query.clauses.back();
+// A query ends in RETURN or a write.
+absl::Status Parser::CheckLastClause(const Clause& last) const {
   const auto* projection = std::get_if<ProjectionClause>(&last.body);
-  const bool only_reads = std::holds_alternative<MatchClause>(last.body) ||
-                          std::holds_alternative<UnwindClause>(last.body) ||
-                          std::holds_alternative<LoadCsvClause>(last.body) ||
-                          (projection != nullptr && !projection->is_return);
-  if (only_reads && !in_subquery_) {
-    return SyntaxError("InvalidClauseComposition", last.begin,
-                       "a query can't end with this clause, expected RETURN or a writing clause");
-  }
-  return absl::OkStatus();
+  const bool only_reads = Reads(last) || (projection != nullptr && !projection->is_return);
+  if (!only_reads || in_subquery_) return absl::OkStatus();
+  if (AtKeyword(Keyword::kWhen)) return Unexpected("RETURN, and NEXT before WHEN");
+  return SyntaxError("InvalidClauseComposition", last.begin,
+                     "a query can't end with this clause, expected RETURN or a writing clause");
 }
 
 absl::StatusOr<Clause> Parser::ParseClause() {
@@ -310,10 +282,12 @@ absl::Status Parser::RewriteClause(Clause& clause) {
     ProjectionClause& with = clause.body.emplace<ProjectionClause>();
     with.star = true;
     return ParseOrderAndWindow(with);
-  } else if (AtWord("LET FILTER NEXT WHEN")) {
-    return NotSupported(clause.begin,
-                        absl::StrCat("the clause ", absl::AsciiStrToUpper(TextOf(Peek())),
-                                     " of Cypher 25; GraphDB follows Cypher 5"));
+  } else if (TryWord("LET")) {
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseLet());
+  } else if (TryWord("FILTER")) {
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseFilter());
+  } else if (TryWord("FOR")) {
+    GRAPHDB_ASSIGN_OR_RETURN(clause.body, ParseFor());
   } else if (TryPhrase("USING PERIODIC COMMIT")) {
     return NotSupported(clause.begin, "USING PERIODIC COMMIT; use CALL { } IN TRANSACTIONS");
   } else {
@@ -325,10 +299,7 @@ absl::Status Parser::RewriteClause(Clause& clause) {
 absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
   MatchClause match;
   match.optional = optional;
-  if (TryWords("REPEATABLE", "ELEMENT ELEMENTS")) {
-    return NotSupported(tokens_[at_ - 2].begin, "the match mode REPEATABLE ELEMENTS of Cypher 25");
-  }
-  TryWords("DIFFERENT", "RELATIONSHIP RELATIONSHIPS");
+  const bool repeatable = ParseMatchMode();
   GRAPHDB_ASSIGN_OR_RETURN(match.paths, ParsePattern(PatternUse::kMatched));
   for (const PathPattern& path : match.paths) {
     if (!path.selector.has_value() || match.paths.size() == 1) continue;
@@ -336,9 +307,10 @@ absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
                        "a path with SHORTEST or ANY must be the only one in its MATCH");
   }
   GRAPHDB_RETURN_IF_ERROR(SkipHints());
-  if (TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(match.where, ParseExpression());
-  }
+  if (AtWord("SEARCH")) GRAPHDB_RETURN_IF_ERROR(ParseSearch(match));
+  GRAPHDB_RETURN_IF_ERROR(ParseInlineWhere(match.where));
+  if (match.search == nullptr && AtWord("SEARCH")) GRAPHDB_RETURN_IF_ERROR(ParseSearch(match));
+  GRAPHDB_RETURN_IF_ERROR(ApplyModes(match, repeatable));
   return match;
 }
 
@@ -505,7 +477,10 @@ absl::StatusOr<ProjectionClause> Parser::ParseProjection(bool is_return) {
   ProjectionClause projection;
   projection.is_return = is_return;
   projection.distinct = TryDistinct();
+  const bool all = Peek(1).kind == TokenKind::kStar || AtAllBeforeArgument();
+  if (!projection.distinct && all && !IsKeywordVariable()) TryKeyword(Keyword::kAll);
   GRAPHDB_RETURN_IF_ERROR(ParseReturnItems(projection));
+  if (TryPhrase("GROUP BY")) GRAPHDB_RETURN_IF_ERROR(ParseGroupBy(projection));
   GRAPHDB_RETURN_IF_ERROR(ParseOrderAndWindow(projection));
   if (!is_return && TryKeyword(Keyword::kWhere)) {
     GRAPHDB_ASSIGN_OR_RETURN(projection.where, ParseExpression());

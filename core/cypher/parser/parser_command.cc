@@ -67,7 +67,7 @@ absl::StatusOr<Query> Parser::ParseCommand() {
   SingleQuery& part = query.parts.emplace_back();
   if (AtWord("SHOW TERMINATE")) {
     GRAPHDB_RETURN_IF_ERROR(ParseShowOrTerminate(part));
-    return query;
+    return ParseNext(std::move(query));
   }
   CommandClause command;
   const bool creates = Take().keyword == Keyword::kCreate;

@@ -282,10 +282,11 @@ Parser::ExprOr Parser::ParseAtom() {
       Take();
       return Finish(std::move(expr));
     }
+    case TokenKind::kTextFirst:
+      return ParseInterpolation();
     case TokenKind::kParameter: {
-      if (call_arguments_ != nullptr) {
-        Take();
-        return std::move(call_arguments_);
+      if (!call_arguments_.empty()) {
+        return std::move(call_arguments_.at(static_cast<size_t>(TextOf(Take())[1] - '0')));
       }
       ExprPtr expr = NewExpr(ExprKind::kParameter, token.begin);
       const absl::string_view name = TextOf(token).substr(1);
@@ -364,6 +365,8 @@ Parser::ExprOr Parser::ParseWordAtom() {
       if (call && AtVariable(2) && Peek(3).kind == TokenKind::kEqual) return ParseReduce();
       break;
     default:
+      if (call && AtWord(kAllReduce) && Peek(3).kind == TokenKind::kEqual) return ParseAllReduce();
+      if (call && AtWord("property_exists")) return ParsePropertyExists();
       break;
   }
   // name(...), or name.space.name(...)

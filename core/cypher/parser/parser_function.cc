@@ -45,10 +45,16 @@ Parser::ExprOr Parser::Expand(absl::string_view expansion, ExprPtr call) {
   const uint32_t begin = call->begin;
   call->kind = ExprKind::kList;
   call->name.clear();
-  GRAPHDB_ASSIGN_OR_RETURN(std::vector<Token> tokens, Tokenize(expansion));
-  Parser inner(expansion, std::move(tokens), limits_, nullptr);
+  std::vector<ExprPtr> parts;
+  GRAPHDB_ASSIGN_OR_RETURN(parts.emplace_back(), Finish(std::move(call)));
+  return Fill(expansion, begin, std::move(parts));
+}
+
+Parser::ExprOr Parser::Fill(absl::string_view text, uint32_t begin, std::vector<ExprPtr> parts) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::vector<Token> tokens, Tokenize(text));
+  Parser inner(text, std::move(tokens), limits_, nullptr);
   inner.call_begin_ = begin;
-  GRAPHDB_ASSIGN_OR_RETURN(inner.call_arguments_, Finish(std::move(call)));
+  inner.call_arguments_ = std::move(parts);
   GRAPHDB_ASSIGN_OR_RETURN(ExprPtr expr, inner.ParseExpression());
   const uint32_t depth = expr->depth;
   return Finish(std::move(expr), depth - 1);

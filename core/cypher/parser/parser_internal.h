@@ -76,11 +76,12 @@ class Parser {
   absl::StatusOr<std::string> TakeName(absl::string_view what);
 
   // Clauses (parser.cc).
-  absl::StatusOr<Query> ParseQuery();
   absl::StatusOr<SingleQuery> ParseSingleQuery();
+  absl::Status CountClauses(uint32_t count);
+  bool AtEndOfPart() const;
   absl::StatusOr<Clause> ParseClause();
   void SkipOptions();
-  absl::Status CheckClauseOrder(const SingleQuery& query) const;
+  absl::Status CheckLastClause(const Clause& last) const;
   absl::StatusOr<MatchClause> ParseMatch(bool optional);
   absl::StatusOr<CreateClause> ParseCreate();
   absl::StatusOr<UnwindClause> ParseUnwind();
@@ -97,6 +98,35 @@ class Parser {
   absl::StatusOr<SetItem> ParseSetItem(bool remove);
   absl::Status ParseSetLabels(SetItem& item);
 
+  // parser_composition.cc
+  absl::StatusOr<Query> ParseQuery();
+  absl::StatusOr<Query> ParseNext(Query first);
+  absl::StatusOr<Query> ParseUnion();
+  absl::StatusOr<SingleQuery> ParseUnionPart();
+  absl::StatusOr<Query> ParseWhen();
+
+  // parser_gql.cc
+  absl::StatusOr<ProjectionClause> ParseLet();
+  absl::StatusOr<ProjectionClause> ParseFilter();
+  absl::StatusOr<UnwindClause> ParseFor();
+  absl::Status ParseGroupBy(ProjectionClause& projection);
+  bool TryLabeled();
+  ExprOr ParsePropertyExists();
+  ExprOr ParseAllReduce();
+  ExprOr ParseInterpolation();
+
+  // parser_search.cc
+  absl::Status ParseSearch(MatchClause& match);
+
+  // parser_modes.cc
+  bool AtMatchMode() const;
+  // Returns true for REPEATABLE ELEMENTS.
+  bool ParseMatchMode();
+  bool AtPathMode() const;
+  void ParsePathMode(PathPattern& path);
+  absl::Status ApplyModes(MatchClause& match, bool repeatable);
+  absl::Status RequireAcyclic(PathPattern& path);
+
   // parser_hints.cc
   absl::Status SkipUse();
   absl::Status SkipHints();
@@ -105,6 +135,7 @@ class Parser {
   // parser_subquery.cc
   absl::StatusOr<SubqueryClause> ParseCallSubquery(bool optional);
   absl::Status ParseInTransactions(InTransactions& batches);
+  absl::Status ParseOnError(InTransactions& batches);
   absl::StatusOr<ForeachClause> ParseForeach();
   absl::StatusOr<LoadCsvClause> ParseLoadCsv();
 
@@ -125,6 +156,8 @@ class Parser {
   absl::Status ExpectVariable(absl::string_view variable);
   absl::Status ParseLookup(absl::string_view variable, const graph::IndexDefinition& index);
   absl::Status ParseIndexedProperties(absl::string_view variable, graph::IndexDefinition& index);
+  absl::Status ParseProperty(absl::string_view variable, graph::IndexDefinition& index);
+  absl::Status ParseFilterProperties(absl::string_view variable, graph::IndexDefinition& index);
   absl::Status ParseRequirement(graph::IndexDefinition& index);
   absl::Status ParseDropIndex(CommandClause& command);
 
@@ -206,6 +239,8 @@ class Parser {
   bool AtAllBeforeArgument() const;
   ExprOr ParseTrim(ExprPtr call);
   ExprOr Expand(absl::string_view expansion, ExprPtr call);
+  // The expression in `text`, in which $0, $1 and so on each occur once and stand for `parts`.
+  ExprOr Fill(absl::string_view text, uint32_t begin, std::vector<ExprPtr> parts);
 
   // Expressions (parser_expression.cc).
   static std::optional<Op> ComparisonOp(TokenKind kind);
@@ -257,7 +292,7 @@ class Parser {
   const ExpansionOf expansion_of_;
   // If the text is an expansion: the position and the arguments of the call that it replaces.
   std::optional<uint32_t> call_begin_;
-  ExprPtr call_arguments_;
+  std::vector<ExprPtr> call_arguments_;
   std::set<std::string, std::less<>> keyword_variables_;
   size_t at_ = 0;
   uint32_t nesting_ = 0;

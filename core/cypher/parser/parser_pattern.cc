@@ -25,8 +25,12 @@ absl::StatusOr<PathPattern> Parser::ParsePathPattern(PatternUse use) {
     GRAPHDB_ASSIGN_OR_RETURN(path.variable, TakeVariable());
     Take();
   }
-  if (use == PatternUse::kMatched && AtSelector()) GRAPHDB_RETURN_IF_ERROR(ParseSelector(path));
-  const bool function = AtShortest() && !path.selector.has_value();
+  if (use == PatternUse::kMatched && AtSelector()) {
+    GRAPHDB_RETURN_IF_ERROR(ParseSelector(path));
+  } else if (use == PatternUse::kMatched && AtPathMode()) {
+    ParsePathMode(path);
+  }
+  const bool function = AtShortest() && !path.selector && !path.written_mode;
   GRAPHDB_RETURN_IF_ERROR(function ? ParseShortest(path) : ParsePatternElement(path, use));
   GRAPHDB_RETURN_IF_ERROR(SimplifyQuantified(path));
   return path;

@@ -66,10 +66,10 @@ Parser::ExprOr Parser::ParseIs(ExprPtr operand, uint32_t begin) {
     form->literal = Datum::String(AtWord(kNormalForms) ? std::string(TextOf(Take())) : "NFC");
     Take();
     test = NewCall("graphdb.isNormalized", std::move(operand), std::move(form));
-  } else if (negated || At(TokenKind::kEnd)) {
+  } else if (!TryLabeled() && (At(TokenKind::kEnd) || At(TokenKind::kInteger))) {
     return Unexpected("NULL, NORMALIZED or '::' and a type");
   } else {
-    return ParseLabelPredicate(std::move(operand), begin);
+    GRAPHDB_ASSIGN_OR_RETURN(test, ParseLabelPredicate(std::move(operand), begin));
   }
   GRAPHDB_ASSIGN_OR_RETURN(test, Finish(std::move(test)));
   if (!negated) return test;

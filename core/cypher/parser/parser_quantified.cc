@@ -140,16 +140,19 @@ absl::Status Parser::ParseSelector(PathPattern& path) {
   const bool any = !all && TryWord("ANY");
   const bool shortest = TryWord("SHORTEST");
   std::optional<uint64_t> count;
-  if (!all && any != shortest) {
-    if (At(TokenKind::kParameter))
-      return NotSupported(Peek().begin, "a parameter as the number of paths");
+  std::string parameter;
+  if (!all && any != shortest && At(TokenKind::kParameter)) {
+    GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr given, ParseAtom());
+    parameter = given->name;
+    if (!parameter.empty()) count = 1;
+  } else if (!all && any != shortest) {
     GRAPHDB_ASSIGN_OR_RETURN(count, TryCount());
   }
-  TryWord("PATH PATHS");
+  ParsePathMode(path);
   const bool groups = !all && !any && TryWord("GROUP GROUPS");
   if (!all && !any && !groups && !count.has_value()) return Unexpected("a number of paths");
   if (count == 0) return Invalid(begin, "a selector must choose at least one path");
-  if (shortest || any) path.selector = PathSelector{count.value_or(1), all || groups};
+  if (shortest || any) path.selector = PathSelector{count.value_or(1), all || groups, parameter};
   return absl::OkStatus();
 }
 

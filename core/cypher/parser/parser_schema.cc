@@ -81,6 +81,8 @@ absl::Status Parser::ParseCreateIndex(CommandClause& command) {
   GRAPHDB_RETURN_IF_ERROR(ExpectWord(command.constraint ? "REQUIRE" : "ON"));
   GRAPHDB_RETURN_IF_ERROR(command.lookup ? ParseLookup(variable, command.index)
                                          : ParseIndexedProperties(variable, command.index));
+  if (command.index.kind == IndexKind::kVector)
+    GRAPHDB_RETURN_IF_ERROR(ParseFilterProperties(variable, command.index));
   if (command.constraint) GRAPHDB_RETURN_IF_ERROR(ParseRequirement(command.index));
   if (!TryWord("OPTIONS")) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(command.options, ParseExpression());
@@ -99,8 +101,8 @@ absl::StatusOr<std::string> Parser::ParseIndexedPattern(graph::IndexDefinition& 
     GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kLeftBracket, kExample));
   }
   GRAPHDB_ASSIGN_OR_RETURN(std::string variable, TakeVariable());
-  for (bool more = TryTake(TokenKind::kColon); more;
-       more = index.kind == IndexKind::kFullText && TryTake(TokenKind::kPipe)) {
+  const bool several = index.kind == IndexKind::kFullText || index.kind == IndexKind::kVector;
+  for (bool more = TryTake(TokenKind::kColon); more; more = several && TryTake(TokenKind::kPipe)) {
     const uint32_t begin = Peek().begin;
     std::string& label = index.label.empty() ? index.label : index.more_labels.emplace_back();
     GRAPHDB_ASSIGN_OR_RETURN(label, TakeName("a label"));
@@ -143,12 +145,33 @@ absl::Status Parser::ParseIndexedProperties(absl::string_view variable,
   }
   const bool several = listed || TryTake(TokenKind::kLeftParen);
   do {
-    GRAPHDB_RETURN_IF_ERROR(ExpectVariable(variable));
-    GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kDot, "'.' and a property"));
-    GRAPHDB_ASSIGN_OR_RETURN(index.properties.emplace_back(), TakeName("a property"));
+    GRAPHDB_RETURN_IF_ERROR(ParseProperty(variable, index));
   } while (several && TryTake(TokenKind::kComma));
   if (listed) return Expect(TokenKind::kRightBracket, "',' or ']'");
   return several ? Expect(TokenKind::kRightParen, "',' or ')'") : absl::OkStatus();
+}
+
+absl::Status Parser::ParseProperty(absl::string_view variable, graph::IndexDefinition& index) {
+  GRAPHDB_RETURN_IF_ERROR(ExpectVariable(variable));
+  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kDot, "'.' and a property"));
+  GRAPHDB_ASSIGN_OR_RETURN(index.properties.emplace_back(), TakeName("a property"));
+  return absl::OkStatus();
+}
+
+// WITH [n.a, n.b], after the property of a vector index.
+absl::Status Parser::ParseFilterProperties(absl::string_view variable,
+                                           graph::IndexDefinition& index) {
+  if (index.properties.size() > 1) {
+    return SyntaxError("UnexpectedSyntax", PreviousEnd() - 1,
+                       "a vector index can have only one property; list those for filters in WITH "
+                       "[n.a, n.b]");
+  }
+  if (!TryKeyword(Keyword::kWith)) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kLeftBracket, "'[' and a list of properties"));
+  do {
+    GRAPHDB_RETURN_IF_ERROR(ParseProperty(variable, index));
+  } while (TryTake(TokenKind::kComma));
+  return Expect(TokenKind::kRightBracket, "',' or ']'");
 }
 
 absl::Status Parser::ParseRequirement(graph::IndexDefinition& index) {

@@ -281,7 +281,8 @@ absl::Status Parser::ParseSchemaListing(CommandClause& command) {
 absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {
   const uint32_t begin = Peek().begin;
   ProjectionClause yielded;
-  if (TryKeyword(Keyword::kYield)) {
+  const bool yields = TryKeyword(Keyword::kYield);
+  if (yields) {
     GRAPHDB_ASSIGN_OR_RETURN(yielded, ParseProjection(false));
     for (const ReturnItem& item : yielded.items) {
       if (item.expr->kind == ExprKind::kVariable && !yielded.star) continue;
@@ -298,6 +299,13 @@ absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {
   }
   if (kind == Kind::kShowTransactions && yielded.where != nullptr) {
     CompareInMilliseconds(ElapsedTimeNames(yielded), *yielded.where);
+  }
+  if (At(TokenKind::kIdentifier) && !AtKeyword(Keyword::kReturn) && !AtEndOfPart()) {
+    if (!yields) return Unexpected("YIELD, WHERE or the end of the statement");
+    query.clauses.push_back({begin, std::move(yielded)});
+    GRAPHDB_ASSIGN_OR_RETURN(SingleQuery rest, ParseSingleQuery());
+    for (Clause& clause : rest.clauses) query.clauses.push_back(std::move(clause));
+    return absl::OkStatus();
   }
   ProjectionClause result;
   if (TryKeyword(Keyword::kReturn)) {

@@ -47,10 +47,7 @@ absl::Status Parser::ParseInTransactions(InTransactions& batches) {
       GRAPHDB_ASSIGN_OR_RETURN(batches.rows, ParseExpression());
       if (!TryWord("ROW ROWS")) return Unexpected("ROWS");
     } else if (TryKeyword(Keyword::kOn)) {
-      GRAPHDB_RETURN_IF_ERROR(ExpectWord("ERROR"));
-      if (AtWord("CONTINUE")) batches.on_error = InTransactions::OnError::kContinue;
-      if (AtWord("BREAK")) batches.on_error = InTransactions::OnError::kBreak;
-      if (!TryWord("CONTINUE BREAK FAIL")) return Unexpected("CONTINUE, BREAK or FAIL");
+      GRAPHDB_RETURN_IF_ERROR(ParseOnError(batches));
     } else if (batches.status.empty() && TryWord("REPORT")) {
       GRAPHDB_RETURN_IF_ERROR(ExpectWord("STATUS"));
       GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kAs, "AS and a variable"));
@@ -64,6 +61,28 @@ absl::Status Parser::ParseInTransactions(InTransactions& batches) {
   }
   return SyntaxError("UnexpectedSyntax", PreviousEnd(),
                      "REPORT STATUS requires ON ERROR CONTINUE or ON ERROR BREAK");
+}
+
+// ERROR [RETRY [[FOR] n SECONDS] THEN] outcome. A batch always runs again after a transient error,
+// so RETRY and its duration have no effect.
+absl::Status Parser::ParseOnError(InTransactions& batches) {
+  GRAPHDB_RETURN_IF_ERROR(ExpectWord("ERROR"));
+  if (TryWord("RETRY")) {
+    const bool is_clause = AtWord("FOR") && AtKeyword(Keyword::kIn, 2);
+    if ((!is_clause && TryWord("FOR")) || (!At(TokenKind::kIdentifier) && !EndsOperand(0))) {
+      GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr seconds, ParseExpression());
+      const Datum& value = seconds->literal;
+      if (seconds->kind == ExprKind::kLiteral && !(value.is_number() && value.number() >= 0)) {
+        return SyntaxError("InvalidArgumentType", seconds->begin,
+                           "RETRY takes a number of seconds that is not negative");
+      }
+      if (!TryWord("SEC SECOND SECONDS")) return Unexpected("SECONDS");
+    }
+    if (!TryKeyword(Keyword::kThen)) return absl::OkStatus();
+  }
+  if (AtWord("CONTINUE")) batches.on_error = InTransactions::OnError::kContinue;
+  if (AtWord("BREAK")) batches.on_error = InTransactions::OnError::kBreak;
+  return TryWord("CONTINUE BREAK FAIL") ? absl::OkStatus() : Unexpected("CONTINUE, BREAK or FAIL");
 }
 
 absl::StatusOr<ForeachClause> Parser::ParseForeach() {
@@ -117,7 +136,7 @@ Parser::ExprOr Parser::ParseSubquery(absl::string_view name) {
   Take();  // {
   expr->subquery = std::make_unique<Query>();
   const bool outer = std::exchange(in_subquery_, true);
-  if (At(TokenKind::kLeftParen) || AtSelector() ||
+  if (At(TokenKind::kLeftParen) || AtSelector() || AtMatchMode() || AtPathMode() ||
       (AtVariable() && Peek(1).kind == TokenKind::kEqual)) {
     NestingGuard guard(*this);
     GRAPHDB_RETURN_IF_ERROR(guard.Check());

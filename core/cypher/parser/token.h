@@ -16,6 +16,9 @@ enum class TokenKind : uint8_t {
   kInteger,
   kFloat,
   kString,
+  // The text of s"a {x} b {y} c" around its expressions: `s"a {`, and then `} b {` and `} c"`.
+  kTextFirst,
+  kTextNext,
   kParameter,
   kLeftParen,
   kRightParen,

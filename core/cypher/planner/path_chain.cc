@@ -224,6 +224,7 @@ class ChainChooser {
     for (size_t i = chain.begin; i < chain.end; ++i) {
       const PatternHop& hop = HopAt(chain, i);
       if (!hop.known || Intersect(hop.needs, chain.inner)) return false;
+      if (hop.relationship->mode == PathMode::kWalk) return false;  // a search finds only trails
       needs_.insert(hop.needs.begin(), hop.needs.end());
       if (i > chain.begin && ends.contains(path.nodes[i].slot)) needs_.insert(path.nodes[i].slot);
     }
@@ -267,6 +268,9 @@ class ChainChooser {
     }
     for (const Conjunct* condition : chain.conditions) {
       const Expr& test = *condition->expr;
+      // With these two, a RepeatNode drops a path as soon as it fails.
+      const bool acyclic = chain.path->written_mode == PathMode::kAcyclic;
+      if (acyclic || ListOfAllReduce(test) != nullptr) return false;
       if (!Intersect(PathSlotsRead(test, paths_), lists)) continue;
       // The search may have to try every path, and those within a bound are faster listed.
       const bool guides = ElementTestOf(test, chain) || !LengthTestsOf(test, chain).empty();

@@ -103,6 +103,7 @@ class Planner {
   PlanPtr PlanPaths(PlanPtr plan, const MatchClause& match);
   PlanPtr PlanSelection(PlanPtr plan, const std::vector<PatternPart>& parts);
   void PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node);
+  void AddPrefixTests(const Pattern& pattern, RepeatNode& node) const;
   // Path searches (planner_search.cc).
   class SearchDraft;
   int FirstSpareSlot() const;

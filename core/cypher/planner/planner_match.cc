@@ -130,7 +130,7 @@ std::vector<Conjunct*> Planner::GuardsOn(Match& match, const std::set<int>& give
 std::vector<int> Planner::Walk(Match& match, const PatternHop& hop) {
   std::vector<int> unlike;
   for (const PatternHop* before : match.walked) {
-    if (!options_.optimize || MayCollide(*before, hop))
+    if (options_.optimize ? MayCollide(*before, hop) : hop.relationship->mode != PathMode::kWalk)
       unlike.push_back(before->relationship->slot);
   }
   match.walked.push_back(&hop);
@@ -185,6 +185,7 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const Step& step) {
     node->reversed = !from_left;
     fill(*node);
     PlanRepetition(*relationship.repeated, *node);
+    if (options_.optimize && from_left) AddPrefixTests(match.pattern, *node);
     return node;
   }
   auto node = Make<VarExpandNode>(std::move(plan));
