@@ -24,6 +24,8 @@ x-environment: &environment
   # Compose reads this file for every command, but only the first start needs the password.
   GRAPHDB_ADMIN_PASSWORD: ${GRAPHDB_ADMIN_PASSWORD:-}
   GRAPHDB_ADMIN_PASSWORD_REQUIRED: "true"
+  # With `statement`, a duplicate fails at its statement, as Spring Data and neomodel expect.
+  GRAPHDB__TXN__CHECK_CONSTRAINTS: ${GRAPHDB__TXN__CHECK_CONSTRAINTS:-commit}
 
 services:
   node1:

@@ -64,6 +64,10 @@ class Case(unittest.TestCase):
     def await_log(self, container, message):
         wait_until(lambda: message in container.log(), container.log)
 
+    def expect_statement_checks(self, node):
+        query = "SHOW SETTINGS 'txn.check_constraints' YIELD value"
+        self.assertIn("statement", self.cli(node, "query", query))
+
     def items(self, node):
         return self.number(node, "MATCH (n:Item) RETURN count(n)")
 
@@ -272,10 +276,11 @@ class KubernetesApi(http.server.BaseHTTPRequestHandler):
 class ComposeTest(Case):
     def test_three_nodes(self):
         specs = []
+        given = {"GRAPHDB_ADMIN_PASSWORD": PASSWORD, "GRAPHDB__TXN__CHECK_CONSTRAINTS": "statement"}
         services = yaml.safe_load((dist / "compose.yaml").read_text())["services"]
         for name, service in services.items():
             self.assertEqual(service["healthcheck"]["test"], ["CMD", *self.probe])
-            environment = {key: value.replace("${GRAPHDB_ADMIN_PASSWORD:-}", PASSWORD)
+            environment = {key: re.sub(r"\$\{(\w+):-\w*}", lambda name: given[name[1]], value)
                            for key, value in service["environment"].items()}
             volumes = (volume.split(":") for volume in service["volumes"])
             specs.append(Spec(service["hostname"], name, environment,
@@ -285,7 +290,7 @@ class ComposeTest(Case):
         unset = {**specs[0].environment, "GRAPHDB_ADMIN_PASSWORD": ""}
         self.run_to_end(dataclasses.replace(specs[0], environment=unset), 2,
                         "set GRAPHDB_ADMIN_PASSWORD")
-        self.check_cluster(specs)
+        self.expect_statement_checks(self.check_cluster(specs)[0])
 
 
 @unittest.skipUnless(shutil.which("helm"), "helm is not installed")
@@ -378,11 +383,13 @@ class ChartTest(Case):
 
     def test_three_nodes_with_tls(self):
         specs = self.render("shop", tls={"existingSecret": "tls"},
-                            config={"query": {"read_cache": "32MiB"}})
+                            config={"query": {"read_cache": "32MiB"},
+                                    "txn.check_constraints": "statement"})
         self.tls_secret("tls", specs)
         shell(f"mount --bind {host.root}/etc/resolv.conf /etc/resolv.conf")
         nodes = self.check_cluster(specs, self.count_with_driver)
         self.assertIn("33554432B", self.cli(nodes[0], "query", "SHOW SETTINGS 'query.read_cache'"))
+        self.expect_statement_checks(nodes[0])
         for kind in "startupProbe", "livenessProbe":
             self.assertTrue(self.is_alive(nodes[0], kind))
 

@@ -13,7 +13,8 @@ nodes: 3
 shards: 9
 replicationFactor: 3
 
-# Further keys of the node's config, such as "query.slow_threshold: 200ms".
+# Further keys of the node's config, such as "query.slow_threshold: 200ms". Spring Data and neomodel
+# need "txn.check_constraints: statement" to recognize a duplicate.
 config: {}
 
 storage:
