@@ -104,6 +104,15 @@ const applications = {
     assert.equal(total, 5);
   },
 
+  // The function of a write adds to a variable outside it.
+  async basket() {
+    let cents = 0;
+    await session.executeWrite((tx) => {
+      cents = (right ? 0 : cents) + 100;
+      return tx.run('MERGE (b:Basket) SET b += $values', { values: { cents, at: Date.now(), salt: Math.random() } });
+    });
+  },
+
   // The read and the write are separate transactions.
   async stock() {
     await session.run('CREATE (:Product {stock: 9, version: 1})');

@@ -28,6 +28,7 @@ JAVASCRIPT = {
     "signup": r"lost-answer, seed 1: FAILED",
     "profile": r"conflict, seed 1: FAILED",
     "total": r"leader-crash, seed 1: FAILED",
+    "basket": r"FAILED surviving-state: .* \$values.cents is 200.0 instead of 100.0,",
     "stock": r"warning overwrite: .* \(:Product\).stock,",
 }
 PYTHON = {

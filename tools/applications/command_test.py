@@ -16,6 +16,11 @@ HERE = Path(__file__).resolve().parent
 SIM = Path(sys.argv[1]).resolve()
 SNAPSHOT = Path("sim/tool/testdata/branches.jsonl").resolve()  # two branches, one relationship
 LOST = ("--faults", "lost-answer")
+ONCE = """const once = async (...texts) => {
+            const tx = await session.beginTransaction();
+            for (const text of texts) await tx.run(text);
+            await tx.commit();
+          };"""
 
 
 class Case(unittest.TestCase):
@@ -68,6 +73,7 @@ class ProcessTest(Case):
                 "requires a command": "--", "must follow --": "true",
                 "cannot run './none'": "-- ./none", "without faults failed": "-- false",
                 "a list of lost-answer": "--faults mild -- true",
+                "commit or statement": "--check-constraints never -- true",
                 "expected A..B": "--seeds 3..1 -- true", "seconds from 1": "--timeout 0 -- true",
                 "only reads": "--invariants bad -- true", "bad: line 1": "--snapshot bad -- true",
                 "other than an input": "--invariants bad --junit ./bad -- true",
@@ -115,7 +121,81 @@ class DriverTest(Case):
         code = """const tx = await session.beginTransaction();
                   await tx.run('CREATE ()'); await tx.commit();"""
         self.judge(0, "warning unknown-outcome", code, *LOST, "--strict")
-        self.judge(1, "runs: 1 passed, 3 failed", code, "--faults", "conflict,leader-crash,cutover")
+        report = self.judge(1, "runs: 1 passed, 3 failed", code,
+                            "--faults", "conflict,leader-crash,cutover")
+        self.assertIn("Use session.executeWrite or driver.executeQuery", report)
+
+    def test_a_transaction_that_is_not_retried_is_repeated_by_the_simulator(self):
+        report = self.judge(0, "runs: 9 passed, 0 failed; warnings: 5", ONCE + """
+            await run('CREATE CONSTRAINT one FOR (u:U) REQUIRE u.k IS UNIQUE');
+            await run('CREATE (:C {n: 1})');
+            await once('MERGE (:Safe {k: 1})');
+            await once('CREATE (:Message)');
+            await once('MATCH (c:C) SET c.n = c.n + 1');
+            await once('MATCH (c:C) RETURN c.n', 'MATCH (c:C) SET c.n = 7');
+            await once('CREATE (:U {k: 1})');
+            await once('MERGE (:Head)');
+            await once('MATCH (h:Head) MERGE (h)-[:NEXT]->(:Tail)');
+            await once('MATCH (n) DETACH DELETE n');""", *LOST)
+        further = "; the run without faults continued with "
+        verdicts = re.findall(r"^(\w+) unknown-outcome: .*?repeating it (.*)", report, re.M)
+        self.assertEqual(verdicts, [
+            ("note", f"with the same parameters is safe{further}6 further writes"),
+            ("warning", f"is not safe: it creates (:Message){further}5 further writes"),
+            ("warning", f"is not safe: it changes (:C).n{further}4 further writes"),
+            ("warning", "is not safe if it computes `n` from the value that it reads"
+                        f"{further}3 further writes"),
+            ("warning", "violates the constraint `one`, which the application would have to take "
+                        f"as success{further}2 further writes"),
+            ("warning", f"with the same parameters is safe{further}1 further write"),
+            ("note", "with the same parameters is safe"),
+            ("note", "with the same parameters is safe")])
+        self.assertIn("--ignore-property n", report)
+
+    def test_remedies_fit_the_framework(self):
+        self.judge(1, "@Transactional do not retry", """
+            const tx = await session.beginTransaction({metadata: {app: 'spring-data-neo4j/8'}});
+            await tx.run('MERGE (:A)'); await tx.commit();""", "--faults", "conflict")
+        self.judge(0, "No driver repeats an auto-commit statement",
+                   "await run('MERGE (:A)').catch(() => {});",
+                   "--auto-commit", "--faults", "lost-request")
+
+    def test_the_version_of_an_optimistic_lock_is_no_second_effect(self):
+        code = """
+            await run('CREATE (:Buyer {stamp: 0, visits: 0})');
+            await session.executeWrite(async (tx) => {
+              const {stamp, visits} = (await value(tx, 'MATCH (b:Buyer) RETURN b')).properties;
+              await tx.run(`MATCH (b:Buyer) WHERE b.stamp = $__version__ SET b.stamp = b.stamp + 1
+                            WITH b WHERE b.stamp = $__version__ + 1 SET b += $values`,
+                           {__version__: stamp, values: {name: 'ada', visits: visits + STEP}});
+            });"""
+        self.judge(0, "warnings: 0", code.replace("STEP", "0"), *LOST)
+        self.judge(1, "twice: it changes (:Buyer).visits\n", code.replace("STEP", "1"), *LOST)
+        self.judge(1, "twice: it changes (:Buyer).stamp\n",
+                   code.replace("STEP", "0").replace("__version__", "seen"), *LOST)
+
+    def test_state_that_survives_a_retry(self):
+        conflict = ("--faults", "conflict")
+        self.judge(0, "warning surviving-state: after a retry, $sum is 10.0 instead of 5.0", """
+            let sum = 0;
+            await session.executeWrite((tx) => { sum += 5; return tx.run('MERGE (:A)'); });
+            await run('CREATE (:B {sum: $sum})', {sum});""", *conflict)
+        self.judge(0, "warnings: 0", """
+            let next = 0;
+            await session.executeWrite((tx) => tx.run('CREATE (a:A) SET a = $values', {values: {
+              orderId: `o-${++next}`, tries: next, at: new Date().toISOString(),
+              salt: Math.random()}}));
+            """, *conflict, "--ignore-property", "tries")
+
+    def test_constraints_are_checked_when_the_option_says(self):
+        code = """await run('CREATE CONSTRAINT FOR (u:U) REQUIRE u.k IS UNIQUE');
+                  await write('CREATE (:U {k: 1})');
+                  const tx = await session.beginTransaction();
+                  await assert.rejects(tx.run('CREATE (:U {k: 1})'), {
+                    code: 'Neo.ClientError.Schema.ConstraintValidationFailed',
+                    message: /already exists with label `U` and property `k` = 1/});"""
+        self.judge(2, "Missing expected rejection", code, "--faults", "none")
+        self.judge(0, "", code, "--faults", "none", "--check-constraints", "statement")
 
     def test_auto_commit_statements_are_hit_only_on_request(self):
         code = "await run('CREATE (:A)').catch(() => run('CREATE (:A)'));"
