@@ -241,6 +241,19 @@ TEST(ConfigTest, TheKindOfAValueIsSaid) {
   EXPECT_THAT(Refusal(""), HasSubstr("needs at least node_id and storage"));
 }
 
+TEST(ConfigTest, ConstraintsAreCheckedAtTheCommitOrAfterEachStatement) {
+  const auto checks = [](const std::string& line) {
+    return ParseConfig(absl::StrCat(kSingle, line), "c.yaml").value().txn.checks_statements;
+  };
+  EXPECT_FALSE(checks(""));
+  EXPECT_FALSE(checks("txn.check_constraints: commit"));
+  EXPECT_TRUE(checks("txn: {check_constraints: statement}"));
+  for (const char* const bad : {"true", "Statement", "''", "[statement]", ""}) {
+    EXPECT_THAT(Refusal(absl::StrCat(kSingle, "txn.check_constraints: ", bad)),
+                HasSubstr("commit or statement"));
+  }
+}
+
 TEST(ConfigTest, HoldsHaveDefaultsAndTakeUnits) {
   const auto holds = [](const std::string& keys) {
     const HoldsConfig read = ParseConfig(absl::StrCat(kSingle, keys), "c.yaml").value().holds;

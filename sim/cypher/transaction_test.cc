@@ -1,8 +1,11 @@
 // Transactions of several statements on a simulated cluster. The first part has one test for each
 // anomaly of the LDBC ACID suite, with the interleaving that would show it.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "sim/cypher/test_cluster.h"
 #include "sim/env/mutants_on.h"
@@ -71,6 +74,11 @@ class Txn {
     }
     return Try(text);
   }
+  v1::ClientResponse Send(v1::ClientRequest request) {
+    ref_.set_step(ref_.step() + 1);
+    *request.mutable_transaction() = ref_;
+    return cluster_.Call(node_, request).response;
+  }
   void LoseAStep() { ref_.set_step(ref_.step() + 1); }
 
  private:
@@ -78,11 +86,6 @@ class Txn {
     if (response.error().code() == 0) return true;
     EXPECT_EQ(response.error().reason(), v1::CONFLICT) << response.error().message();
     return false;
-  }
-  v1::ClientResponse Send(v1::ClientRequest request) {
-    ref_.set_step(ref_.step() + 1);
-    *request.mutable_transaction() = ref_;
-    return cluster_.Call(node_, request).response;
   }
 
   TestCluster& cluster_;
@@ -344,6 +347,102 @@ TEST_F(TransactionTest, NoConflictWithTheRemovalOfUniqueKeys) {
   };
   EXPECT_TRUE(commits_after_drop(""));
   EXPECT_FALSE(commits_after_drop("rule-X7.statement-awaits-removal"));
+}
+
+// With txn.check_constraints: statement.
+class StatementCheckTest : public ::testing::Test {
+ protected:
+  static constexpr char kAda[] = "CREATE (:User {email: 'ada'})";
+  static constexpr char kBob[] = "CREATE (:User {email: 'bob'})";
+
+  StatementCheckTest() {
+    cluster_.Query("CREATE CONSTRAINT FOR (u:User) REQUIRE u.email IS UNIQUE");
+    cluster_.Query("CREATE CONSTRAINT FOR ()-[p:PAID]-() REQUIRE p.id IS UNIQUE");
+    cluster_.Query("CREATE CONSTRAINT FOR (s:Seat) REQUIRE (s.row, s.place) IS KEY");
+    cluster_.Query("CREATE CONSTRAINT FOR (s:Seat) REQUIRE s.row IS :: INTEGER");
+    cluster_.Query("CREATE (:User {email: 'ada'})-[:PAID {id: 1}]->(:Seat {row: 1, place: 1})");
+  }
+
+  // The first error of a transaction, after "statement N: " or "commit: ". Nothing if it commits.
+  std::string ErrorOf(const std::vector<std::string>& texts) {
+    Txn t(cluster_, 1);
+    for (size_t i = 0; i <= texts.size(); ++i) {
+      const v1::ErrorInfo error = (i < texts.size() ? t.Try(texts[i]) : t.Commit()).error();
+      if (error.code() == 0) continue;
+      EXPECT_EQ(error.reason(), v1::CONSTRAINT) << error.message();
+      if (i == texts.size()) return "commit: " + error.message();
+      EXPECT_FALSE(t.Commits());
+      return "statement " + std::to_string(i + 1) + ": " + error.message();
+    }
+    return "";
+  }
+
+  TestCluster cluster_{
+      {}, [](cluster::NodeOptions* options) { options->checks_statements = true; }, {3, 3}};
+};
+
+TEST_F(StatementCheckTest, ADuplicateFailsItsStatementAndOtherViolationsTheCommit) {
+  const std::pair<std::vector<std::string>, std::string> cases[] = {
+      {{kAda}, "statement 1: Node.* already exists with label `User` and property `email` = 'ada'"},
+      {{kBob, kBob}, "statement 2: Node.* already exists"},
+      {{kBob, "MATCH (u:User {email: 'ada'}) SET u.email = 'bob'"}, "statement 2: "},
+      {{"CREATE (:Guest {email: 'ada'})", "MATCH (g:Guest) SET g:User"}, "statement 2: "},
+      {{"UNWIND range(0, 2500) AS i CREATE (:User {email: i % 2500})"}, "statement 1: "},
+      {{"CREATE ()-[:PAID {id: 1.0}]->()"}, "statement 1: Relationship.* exists with type `PAID`"},
+      {{"CREATE (:Seat {row: 1})", "MATCH (s:Seat) SET s.place = 1"}, "statement 2: "},
+      {{"CREATE (:Seat {row: 1})"}, "commit: .* must have the properties"},
+      {{"CREATE (:Seat {row: 'a', place: 1})"}, "commit: .* to be of type"},
+  };
+  for (const auto& [texts, error] : cases) {
+    EXPECT_THAT(ErrorOf(texts), testing::ContainsRegex("^" + error)) << texts.back();
+  }
+  EXPECT_EQ(ErrorOf({"CREATE (:Seat {row: 'a'})",
+                     "MATCH (s:Seat {row: 'a'}) SET s.row = 2, s.place = 1"}),
+            "");
+  EXPECT_EQ(
+      ErrorOf({"MATCH (u:User) DETACH DELETE u", kAda, kBob, "CREATE ()-[:PAID {id: 1}]->()",
+               "MATCH (u:User) SET u.email = CASE u.email WHEN 'ada' THEN 'bob' ELSE 'ada' END"}),
+      "");
+}
+
+TEST_F(StatementCheckTest, ABatchIsCheckedToo) {
+  v1::ClientRequest request;
+  auto& node = *request.mutable_batch()->add_ops()->mutable_create_node();
+  node.add_labels("User");
+  v1::MapEntry& email = *node.mutable_properties()->add_entries();
+  email.set_key("email");
+  email.mutable_value()->set_string_value("ada");
+  EXPECT_EQ(Txn(cluster_, 1).Send(request).error().reason(), v1::CONSTRAINT);
+}
+
+TEST_F(StatementCheckTest, OnlyOneOfTwoTransactionsTakesAValue) {
+  Txn first(cluster_, 0);
+  Txn second(cluster_, 1);
+  first.Run(kBob);
+  second.Run(kBob);
+  EXPECT_TRUE(first.Commits());
+  EXPECT_FALSE(second.Commits());
+  EXPECT_THAT(ErrorOf({kBob}), testing::StartsWith("statement 1: "));
+}
+
+// The statement would have failed at the timestamp of the commit.
+TEST_F(StatementCheckTest, AValueThatIsGivenUpAgainIsStillValidated) {
+  Txn t(cluster_, 0);
+  t.Run("CREATE (:User:Mine {email: 'bob'})");
+  t.Run("MATCH (u:Mine) SET u.email = 'eve'");
+  cluster_.Query(kBob);
+  EXPECT_FALSE(t.Commits());
+}
+
+// The duplicate in the snapshot and the constraint have never existed at the same time.
+TEST_F(StatementCheckTest, AConstraintThatIsYoungerThanTheSnapshotGivesNoFalseViolation) {
+  cluster_.Query("CREATE (:Tag {name: 'gone'}), (:Tag {name: 'kept'})");
+  Txn gone(cluster_, 0);
+  Txn kept(cluster_, 0);
+  cluster_.Query("MATCH (t:Tag {name: 'gone'}) DELETE t");
+  cluster_.Query("CREATE CONSTRAINT FOR (t:Tag) REQUIRE t.name IS UNIQUE");
+  EXPECT_EQ(gone.Try("CREATE (:Tag {name: 'gone'})").error().reason(), v1::CONFLICT);
+  EXPECT_EQ(kept.Try("CREATE (:Tag {name: 'kept'})").error().reason(), v1::CONSTRAINT);
 }
 
 }  // namespace

@@ -39,6 +39,15 @@ TEST(RecordingFileTest, VersionOneIsReadAndWritten) {
   EXPECT_EQ(recording.inputs.at(2).at, Duration::Microseconds(20));
 }
 
+TEST(RecordingFileTest, TheCheckOfStatementsHasALineOnlyIfItIsOn) {
+  const std::string text =
+      absl::StrReplaceAll(kGolden, {{"none\n", "none\ncheck-constraints statement\n"}});
+  EXPECT_EQ(Rewritten(text), text);
+  EXPECT_EQ(Rewritten(absl::StrReplaceAll(text, {{"statement", "commit"}})), kGolden);
+  EXPECT_THAT(Rewritten(absl::StrReplaceAll(text, {{"statement", "never"}})),
+              testing::StartsWith("f:7: expected commit or statement"));
+}
+
 TEST(RecordingFileTest, LineEndsCommentsAndByteOrderMarkMakeNoDifference) {
   const std::string saved = absl::StrReplaceAll(kGolden, {{"\n", " \r\n\r\n# note\r\n"}});
   EXPECT_EQ(Rewritten("\xef\xbb\xbf" + saved), kGolden);

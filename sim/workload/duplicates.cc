@@ -8,7 +8,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/base/cover.h"
 
 namespace graphdb::sim {
 namespace {
@@ -178,7 +177,6 @@ class DuplicatesWorkload final : public Workload {
     const bool is_checked = one.use == Use::kTake || (one.use != Use::kFree && checks_statements_);
     if (one.refused) {
       if (!is_checked) return "was refused, although its commit leaves no duplicate";
-      if (one.use != Use::kTake) GRAPHDB_COVER("duplicates.visit_refused");
       const bool is_true = one.use == Use::kVisitTwice || MayHaveBeenHeld(one);
       return is_true ? nullptr : "was refused, although no other element had the value";
     }

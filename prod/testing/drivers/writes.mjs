@@ -165,4 +165,21 @@ await run({
     assert.match(shown[2], /^node \d+ on shard \d+$/);
     for (const message of timeouts) assert.match(message, /conflict|waited for/);
   },
+
+  // With txn.check_constraints: statement. Of the clients that race for a key, one gets it.
+  async duplicatesFailTheirStatement() {
+    await constrain('Member');
+    const outcomes = await together(6, (client) => on(client).session().executeWrite((transaction) =>
+      transaction.run('CREATE (:Member {key: 1})').catch((error) => {
+        throw Object.assign(error, { ofStatement: true });
+      })).then(() => null, (error) => error));
+    const errors = outcomes.filter((error) => error !== null);
+    assert.equal(errors.length, 5);
+    for (const { ofStatement, code, message } of errors) {
+      assert.ok(ofStatement, message);
+      assert.equal(code, 'Neo.ClientError.Schema.ConstraintValidationFailed');
+      assert.match(message, /^Node\(\d+\) already exists with label `Member` and property `key` = 1/);
+    }
+    assert.equal(await one('MATCH (m:Member) RETURN count(m)'), 1n);
+  },
 });

@@ -19,6 +19,12 @@ class WritesTest(DriverTestCase):
             with self.subTest(case=case):
                 self.end(self.begin(DRIVERS[-1], case, *urls[:2]))
 
+    def test_constraints_checked_after_each_statement(self):
+        cluster = self.with_bolt(more=lambda node: {"txn": {"check_constraints": "statement"}})
+        cluster.start()
+        urls = [f"bolt://{node.bolt}" for node in cluster.nodes]
+        self.end(self.begin(DRIVERS[-1], "duplicatesFailTheirStatement", *urls))
+
 
 if __name__ == "__main__":
     main()
