@@ -111,7 +111,7 @@ absl::Status Analyzer::AnalyzePart(Query& query, SingleQuery& part) {
 absl::Status Analyzer::AnalyzeSingle(SingleQuery& query) {
   for (auto clause = query.clauses.begin(); clause != query.clauses.end(); ++clause) {
     GRAPHDB_ASSIGN_OR_RETURN(std::optional<ProjectionClause> with,
-                             SplitOff(*clause, clause == query.clauses.begin()));
+                             SplitOff(*clause, scope_, clause == query.clauses.begin()));
     if (with.has_value()) {
       clause = query.clauses.insert(clause, Clause{clause->begin, *std::move(with)});
     }
@@ -120,32 +120,6 @@ absl::Status Analyzer::AnalyzeSingle(SingleQuery& query) {
     if (call != nullptr && call->role != SubqueryClause::Role::kCall) {
       ForwardColumns(*call->query, std::get<ProjectionClause>(std::next(clause)->body));
     }
-  }
-  return absl::OkStatus();
-}
-
-absl::StatusOr<std::optional<ProjectionClause>> Analyzer::SplitOff(Clause& clause, bool is_first) {
-  // The first clause has only one row.
-  auto* const call = std::get_if<SubqueryClause>(&clause.body);
-  if (call != nullptr && call->role == SubqueryClause::Role::kAllRows && !is_first) {
-    return SplitOffRows(*call, scope_);
-  }
-  auto* const projection = std::get_if<ProjectionClause>(&clause.body);
-  if (projection == nullptr) return std::nullopt;
-  if (projection->origin == ProjectionClause::Origin::kLet)
-    GRAPHDB_RETURN_IF_ERROR(CheckLet(*projection));
-  if (!projection->group_by.has_value()) return SplitOffAggregation(*projection);
-  return SplitOffGrouping(*projection, scope_);
-}
-
-absl::Status Analyzer::CheckLet(const ProjectionClause& let) {
-  for (const ReturnItem& item : let.items) {
-    if (HasAggregate(*item.expr)) {
-      return SyntaxError("InvalidAggregation", item.expr->begin, "LET cannot aggregate; use WITH");
-    }
-    if (Find(item.alias) == nullptr) continue;
-    return SyntaxError("VariableAlreadyBound", item.begin,
-                       absl::StrCat("variable '", item.alias, "' is already bound"));
   }
   return absl::OkStatus();
 }

@@ -40,8 +40,8 @@ std::vector<Field> FieldsOf(const std::vector<ProcedureField>& registered) {
 
 }  // namespace
 
-absl::Status Analyzer::UnknownName(absl::string_view type, absl::string_view what,
-                                   absl::string_view name, uint32_t offset) {
+absl::Status UnknownName(absl::string_view type, absl::string_view what, absl::string_view name,
+                         uint32_t offset) {
   const bool function = what == "function";
   Error error;
   error.type = std::string(type);
@@ -140,16 +140,7 @@ absl::Status Analyzer::CheckSearch(MatchClause& match) {
   call.builtin = &SearchProcedure();
   call.procedure = std::string(call.builtin->signature.name);
   GRAPHDB_RETURN_IF_ERROR(CheckPagination(call.arguments[1].get(), "LIMIT"));
-  // A variable of an earlier clause must be among the elements that are found.
-  std::string& variable = call.yields[0].variable;
-  if (Find(variable) != nullptr) {
-    ExprPtr same = MakeExpr(ExprKind::kComparison, call.begin);
-    same->ops = {Op::kEqual};
-    same->args.push_back(MakeExpr(ExprKind::kVariable, call.begin, variable));
-    variable = HiddenName(absl::StrCat("found at ", call.begin));
-    same->args.push_back(MakeExpr(ExprKind::kVariable, call.begin, variable));
-    call.where = std::move(same);
-  }
+  if (Find(call.yields[0].variable) != nullptr) CompareWithFound(call);
   GRAPHDB_RETURN_IF_ERROR(Visit(call));
   ++clause_number_;  // for the pattern, the element is bound already
   return absl::OkStatus();

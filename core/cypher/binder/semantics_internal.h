@@ -72,9 +72,6 @@ class Analyzer {
   absl::Status Visit(ProjectionClause& projection);
   absl::Status Visit(CommandClause& command);
   absl::Status CheckSetItems(std::vector<SetItem>& items);
-  absl::Status CheckLet(const ProjectionClause& let);
-  // The WITH that a clause needs before it, if any. It changes the clause accordingly.
-  absl::StatusOr<std::optional<ProjectionClause>> SplitOff(Clause& clause, bool is_first);
 
   // semantics_call.cc
   absl::Status Visit(CallClause& call);
@@ -82,9 +79,6 @@ class Analyzer {
   absl::Status CheckArguments(CallClause& call, const std::vector<Field>& wanted);
   absl::Status DeclareYields(CallClause& call, const std::vector<Field>& fields);
   absl::Status NoteEffects(const CallClause& call, const BuiltinProcedure& procedure);
-  // `what` is "function" or "procedure".
-  static absl::Status UnknownName(absl::string_view type, absl::string_view what,
-                                  absl::string_view name, uint32_t offset);
 
   // semantics_subquery.cc
   using ImportsOf = std::function<absl::StatusOr<Scope>(const SingleQuery&, const Scope& outer)>;
@@ -122,7 +116,6 @@ class Analyzer {
 
   // Projections (semantics_projection.cc).
   absl::Status ExpandStar(ProjectionClause& projection);
-  absl::Status CheckAliases(const ProjectionClause& projection);
   absl::Status CheckItems(ProjectionClause& projection, std::vector<StaticType>& types);
   absl::Status Group(ProjectionClause& projection);
   absl::Status RewriteGrouped(ExprPtr& expr, ProjectionClause& projection,
@@ -188,6 +181,10 @@ class Analyzer {
   const ProjectionClause* result_ = nullptr;  // the last RETURN outside any subquery
 };
 
+// `what` is "function" or "procedure".
+absl::Status UnknownName(absl::string_view type, absl::string_view what, absl::string_view name,
+                         uint32_t offset);
+
 // Does it hold an aggregating call outside of subqueries?
 bool HasAggregate(const Expr& expr);
 
@@ -213,6 +210,11 @@ std::vector<UnwindClause> HoistPatterns(PathPattern& merged);
 // If a column has both an aggregation and a pattern: the WITH that must come before `projection`,
 // which then no longer aggregates.
 std::optional<ProjectionClause> SplitOffAggregation(ProjectionClause& projection);
+// The WITH that a clause needs before it, if any. It changes the clause accordingly.
+absl::StatusOr<std::optional<ProjectionClause>> SplitOff(Clause& clause, const Scope& scope,
+                                                         bool is_first);
+// For a SEARCH whose variable is bound already: it must be among the elements that are found.
+void CompareWithFound(CallClause& search);
 
 // semantics_grouping.cc
 

@@ -108,6 +108,26 @@ void Rename(const std::vector<std::string>& names, ProjectionClause& projection,
   }
 }
 
+absl::Status CheckAliases(const ProjectionClause& projection) {
+  std::vector<absl::string_view> seen;
+  for (const ReturnItem& item : projection.items) {
+    if (!projection.is_return && !item.has_alias) {
+      return SyntaxError("NoExpressionAlias", item.begin,
+                         "an expression in WITH needs a name: add AS and a variable");
+    }
+    seen.push_back(item.alias);
+  }
+  std::sort(seen.begin(), seen.end());
+  const auto twice = std::adjacent_find(seen.begin(), seen.end());
+  if (twice == seen.end()) return absl::OkStatus();
+  uint32_t second = 0;
+  for (const ReturnItem& item : projection.items) {
+    if (item.alias == *twice) second = std::max(second, item.begin);
+  }
+  return SyntaxError("ColumnNameConflict", second,
+                     absl::StrCat("there are two columns named '", *twice, "'"));
+}
+
 }  // namespace
 
 std::string ImplicitName(const ReturnItem& item) {
@@ -145,26 +165,6 @@ absl::Status Analyzer::ExpandStar(ProjectionClause& projection) {
   for (ReturnItem& item : projection.items) items.push_back(std::move(item));
   projection.items = std::move(items);
   return absl::OkStatus();
-}
-
-absl::Status Analyzer::CheckAliases(const ProjectionClause& projection) {
-  std::vector<absl::string_view> seen;
-  for (const ReturnItem& item : projection.items) {
-    if (!projection.is_return && !item.has_alias) {
-      return SyntaxError("NoExpressionAlias", item.begin,
-                         "an expression in WITH needs a name: add AS and a variable");
-    }
-    seen.push_back(item.alias);
-  }
-  std::sort(seen.begin(), seen.end());
-  const auto twice = std::adjacent_find(seen.begin(), seen.end());
-  if (twice == seen.end()) return absl::OkStatus();
-  uint32_t second = 0;
-  for (const ReturnItem& item : projection.items) {
-    if (item.alias == *twice) second = std::max(second, item.begin);
-  }
-  return SyntaxError("ColumnNameConflict", second,
-                     absl::StrCat("there are two columns named '", *twice, "'"));
 }
 
 absl::Status Analyzer::CheckItems(ProjectionClause& projection, std::vector<StaticType>& types) {

@@ -1,12 +1,14 @@
-// Rewrites that move a pattern or a subquery to a place where a plan can compute it.
+// Rewrites that move a part of a clause to a place where a plan can compute it.
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/binder/semantics_internal.h"
 #include "core/cypher/expression/functions.h"
 #include "core/cypher/library/builtin_functions.h"
+#include "core/cypher/value/error.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -49,6 +51,18 @@ void MoveAggregates(ExprPtr& expr, ProjectionClause& with) {
   for (ExprPtr& arg : expr->args) {
     if (arg != nullptr) MoveAggregates(arg, with);
   }
+}
+
+absl::Status CheckLet(const ProjectionClause& let, const Scope& scope) {
+  for (const ReturnItem& item : let.items) {
+    if (HasAggregate(*item.expr)) {
+      return SyntaxError("InvalidAggregation", item.expr->begin, "LET cannot aggregate; use WITH");
+    }
+    if (std::ranges::find(scope, item.alias, &Symbol::name) == scope.end()) continue;
+    return SyntaxError("VariableAlreadyBound", item.begin,
+                       absl::StrCat("variable '", item.alias, "' is already bound"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -150,6 +164,30 @@ void AcceptNumbersAsElementIds(Expr& expr) {
   call->depth = static_cast<uint16_t>(other->depth + 1);
   call->args.push_back(std::move(other));
   other = std::move(call);
+}
+
+absl::StatusOr<std::optional<ProjectionClause>> SplitOff(Clause& clause, const Scope& scope,
+                                                         bool is_first) {
+  // The first clause has only one row.
+  auto* const call = std::get_if<SubqueryClause>(&clause.body);
+  if (call != nullptr && call->role == SubqueryClause::Role::kAllRows && !is_first) {
+    return SplitOffRows(*call, scope);
+  }
+  auto* const projection = std::get_if<ProjectionClause>(&clause.body);
+  if (projection == nullptr) return std::nullopt;
+  if (projection->origin == ProjectionClause::Origin::kLet)
+    GRAPHDB_RETURN_IF_ERROR(CheckLet(*projection, scope));
+  if (!projection->group_by.has_value()) return SplitOffAggregation(*projection);
+  return SplitOffGrouping(*projection, scope);
+}
+
+void CompareWithFound(CallClause& search) {
+  std::string& variable = search.yields[0].variable;
+  search.where = MakeExpr(ExprKind::kComparison, search.begin);
+  search.where->ops = {Op::kEqual};
+  search.where->args.push_back(MakeExpr(ExprKind::kVariable, search.begin, variable));
+  variable = HiddenName(absl::StrCat("found at ", search.begin));
+  search.where->args.push_back(MakeExpr(ExprKind::kVariable, search.begin, variable));
 }
 
 }  // namespace graphdb::cypher

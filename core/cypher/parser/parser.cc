@@ -19,110 +19,6 @@ bool Reads(const Clause& clause) {
 
 }  // namespace
 
-absl::Status Parser::NestingGuard::Check() const {
-  if (parser_.nesting_ <= parser_.limits_.nesting_depth_max) return absl::OkStatus();
-  return WithOffset(
-      LimitError("nesting_depth_max",
-                 absl::StrCat("the statement is nested deeper than nesting_depth_max = ",
-                              parser_.limits_.nesting_depth_max)),
-      parser_.Peek().begin);
-}
-
-const Token& Parser::Peek(size_t ahead) const {
-  return tokens_[std::min(at_ + ahead, tokens_.size() - 1)];
-}
-
-bool Parser::TryTake(TokenKind kind) {
-  if (!At(kind)) return false;
-  Take();
-  return true;
-}
-
-bool Parser::TryKeyword(Keyword keyword) {
-  if (!AtKeyword(keyword)) return false;
-  Take();
-  return true;
-}
-
-absl::Status Parser::Expect(TokenKind kind, absl::string_view what) {
-  return TryTake(kind) ? absl::OkStatus() : Unexpected(what);
-}
-
-absl::Status Parser::ExpectKeyword(Keyword keyword, absl::string_view what) {
-  return TryKeyword(keyword) ? absl::OkStatus() : Unexpected(what);
-}
-
-absl::Status Parser::Unexpected(absl::string_view expected) const {
-  constexpr size_t kShown = 40;
-  const Token& token = Peek();
-  std::string found = "end of the statement";
-  if (token.kind != TokenKind::kEnd) {
-    const absl::string_view word = TextOf(token);
-    found = word.size() > kShown ? "a long token" : absl::StrCat("'", word, "'");
-  }
-  return SyntaxError("UnexpectedSyntax", token.begin,
-                     absl::StrCat("unexpected ", found, ", expected ", expected));
-}
-
-bool Parser::AtVariable(size_t ahead) const {
-  const Token& token = Peek(ahead);
-  return token.kind == TokenKind::kEscapedIdentifier ||
-         (token.kind == TokenKind::kIdentifier && token.keyword != Keyword::kNull &&
-          token.keyword != Keyword::kTrue && token.keyword != Keyword::kFalse);
-}
-
-bool Parser::IsKeywordVariable() const {
-  return IsReserved(Peek().keyword) && keyword_variables_.count(TextOf(Peek())) > 0;
-}
-
-bool Parser::EndsOperand(size_t ahead) const {
-  switch (Peek(ahead).kind) {
-    case TokenKind::kIdentifier:
-      return AtWord("AND AS ASC CONTAINS DESC ELSE ENDS IN IS OR STARTS THEN XOR", ahead) &&
-             keyword_variables_.count(TextOf(Peek(ahead))) == 0;
-    case TokenKind::kEscapedIdentifier:
-    case TokenKind::kInteger:
-    case TokenKind::kFloat:
-    case TokenKind::kString:
-    case TokenKind::kTextFirst:
-    case TokenKind::kParameter:
-    case TokenKind::kLeftParen:
-    case TokenKind::kLeftBracket:
-    case TokenKind::kLeftBrace:
-    case TokenKind::kPlus:
-    case TokenKind::kMinus:
-      return false;
-    default:
-      return true;
-  }
-}
-
-bool Parser::AtPrefix(Keyword keyword) const {
-  return AtKeyword(keyword) && !(IsKeywordVariable() && EndsOperand(1));
-}
-
-bool Parser::TryDistinct() {
-  const bool star = Peek(1).kind == TokenKind::kStar;
-  return (star || AtPrefix(Keyword::kDistinct)) && TryKeyword(Keyword::kDistinct);
-}
-
-bool Parser::AtName() const {
-  return At(TokenKind::kIdentifier) || At(TokenKind::kEscapedIdentifier);
-}
-
-absl::StatusOr<std::string> Parser::TakeVariable() {
-  GRAPHDB_ASSIGN_OR_RETURN(std::string name, TakeName("a variable"));
-  if (IsReserved(KeywordOf(name))) keyword_variables_.insert(name);
-  return name;
-}
-
-absl::StatusOr<std::string> Parser::TakeName(absl::string_view what) {
-  if (!AtName()) return Unexpected(what);
-  const Token& token = Take();
-  return token.kind == TokenKind::kEscapedIdentifier ? UnquoteIdentifier(TextOf(token))
-                                                     : std::string(TextOf(token));
-}
-
 // CYPHER [version] [name=value ...], which tools put before a statement.
 void Parser::SkipOptions() {
   if (!TryWord("CYPHER")) return;
@@ -142,7 +38,7 @@ absl::StatusOr<std::unique_ptr<Statement>> Parser::ParseStatement() {
     Take();
   }
   SkipOptions();
-  GRAPHDB_RETURN_IF_ERROR(SkipUse());
+  GRAPHDB_RETURN_IF_ERROR(SkipUse(*this));
   GRAPHDB_RETURN_IF_ERROR(RefuseAdministration());
   GRAPHDB_ASSIGN_OR_RETURN(statement->query, AtCommand() ? ParseCommand() : ParseQuery());
   TryTake(TokenKind::kSemicolon);
@@ -165,7 +61,7 @@ bool Parser::AtEndOfPart() const { return AtWord("UNION NEXT WHEN ELSE"); }
 
 absl::StatusOr<SingleQuery> Parser::ParseSingleQuery() {
   SingleQuery query;
-  GRAPHDB_RETURN_IF_ERROR(SkipUse());
+  GRAPHDB_RETURN_IF_ERROR(SkipUse(*this));
   while (query.clauses.empty() || (At(TokenKind::kIdentifier) && !AtEndOfPart())) {
     GRAPHDB_RETURN_IF_ERROR(CountClauses(1));
     GRAPHDB_ASSIGN_OR_RETURN(Clause clause, ParseClause());
@@ -306,7 +202,7 @@ absl::StatusOr<MatchClause> Parser::ParseMatch(bool optional) {
     return SyntaxError("UnexpectedSyntax", path.begin,
                        "a path with SHORTEST or ANY must be the only one in its MATCH");
   }
-  GRAPHDB_RETURN_IF_ERROR(SkipHints());
+  GRAPHDB_RETURN_IF_ERROR(SkipHints(*this));
   if (AtWord("SEARCH")) GRAPHDB_RETURN_IF_ERROR(ParseSearch(match));
   GRAPHDB_RETURN_IF_ERROR(ParseInlineWhere(match.where));
   if (match.search == nullptr && AtWord("SEARCH")) GRAPHDB_RETURN_IF_ERROR(ParseSearch(match));

@@ -1,8 +1,6 @@
 // Recognizes commands.
 #include <utility>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/parser/parser_internal.h"
 #include "core/cypher/value/error.h"
@@ -21,24 +19,6 @@ absl::Status UnsupportedAdministration(uint32_t begin) {
 }
 
 }  // namespace
-
-bool Parser::AtWord(absl::string_view words, size_t ahead) const {
-  if (Peek(ahead).kind != TokenKind::kIdentifier) return false;
-  for (const absl::string_view word : absl::StrSplit(words, ' ')) {
-    if (absl::EqualsIgnoreCase(word, TextOf(Peek(ahead)))) return true;
-  }
-  return false;
-}
-
-bool Parser::TryWord(absl::string_view words) {
-  if (!AtWord(words)) return false;
-  Take();
-  return true;
-}
-
-absl::Status Parser::ExpectWord(absl::string_view word) {
-  return TryWord(word) ? absl::OkStatus() : Unexpected(word);
-}
 
 bool Parser::AtCommand() const {
   if (AtWord("SHOW DROP TERMINATE")) return true;

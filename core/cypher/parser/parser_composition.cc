@@ -119,7 +119,8 @@ absl::StatusOr<Query> Parser::ParseUnion() {
 }
 
 absl::StatusOr<SingleQuery> Parser::ParseUnionPart() {
-  if (AtWord("USE") && Peek(2).kind == TokenKind::kLeftBrace) GRAPHDB_RETURN_IF_ERROR(SkipUse());
+  if (AtWord("USE") && Peek(2).kind == TokenKind::kLeftBrace)
+    GRAPHDB_RETURN_IF_ERROR(SkipUse(*this));
   if (!TryTake(TokenKind::kLeftBrace)) return ParseSingleQuery();
   GRAPHDB_RETURN_IF_ERROR(CountClauses(kImpliedClauses));
   const bool outer = std::exchange(in_subquery_, false);

@@ -1,15 +1,12 @@
 // The parser's state and its methods; parser.cc holds the clauses,
 // parser_pattern.cc patterns, parser_expression.cc expressions.
 //
-// Invariant: every method that can recurse holds a NestingGuard.
-//
 // One object per statement; not thread-safe.
 #pragma once
 
 #include <algorithm>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,61 +16,30 @@
 #include "core/cypher/parser/ast.h"
 #include "core/cypher/parser/parser.h"
 #include "core/cypher/parser/token.h"
+#include "core/cypher/parser/token_reader.h"
 #include "core/cypher/value/limits.h"
 #include "core/cypher/value/value_type.h"
 
 namespace graphdb::cypher {
 
-class Parser {
+// parser_hints.cc
+absl::Status SkipUse(TokenReader& in);
+absl::Status SkipHints(TokenReader& in);
+
+// parser_types.cc
+absl::StatusOr<ValueType> ParseType(TokenReader& in, bool alternatives);
+
+class Parser : private TokenReader {
  public:
   Parser(absl::string_view text, std::vector<Token> tokens, const Limits& limits,
          ExpansionOf expansion_of)
-      : text_(text), tokens_(std::move(tokens)), limits_(limits), expansion_of_(expansion_of) {}
+      : TokenReader(text, std::move(tokens), limits), expansion_of_(expansion_of) {}
 
   absl::StatusOr<std::unique_ptr<Statement>> ParseStatement();
 
  private:
   using ExprOr = absl::StatusOr<ExprPtr>;
   enum class PatternUse : uint8_t { kMatched, kWritten, kInExpression };
-
-  class NestingGuard {
-   public:
-    explicit NestingGuard(Parser& parser) : parser_(parser) { ++parser_.nesting_; }
-    ~NestingGuard() { --parser_.nesting_; }
-    absl::Status Check() const;
-
-   private:
-    Parser& parser_;
-  };
-
-  // Tokens.
-  const Token& Peek(size_t ahead = 0) const;
-  bool At(TokenKind kind) const { return Peek().kind == kind; }
-  bool AtKeyword(Keyword keyword, size_t ahead = 0) const {
-    return Peek(ahead).kind == TokenKind::kIdentifier && Peek(ahead).keyword == keyword;
-  }
-  const Token& Take() { return tokens_[at_ + 1 < tokens_.size() ? at_++ : at_]; }
-  bool TryTake(TokenKind kind);
-  bool TryKeyword(Keyword keyword);
-  absl::Status Expect(TokenKind kind, absl::string_view what);
-  absl::Status ExpectKeyword(Keyword keyword, absl::string_view what);
-  absl::Status Unexpected(absl::string_view expected) const;
-  absl::string_view TextOf(const Token& token) const {
-    return text_.substr(token.begin, token.end - token.begin);
-  }
-  uint32_t PreviousEnd() const { return at_ == 0 ? 0 : tokens_[at_ - 1].end; }
-  // Whether a variable could be declared here.
-  bool AtVariable(size_t ahead = 0) const;
-  // Whether the next word is reserved, and the statement has declared a variable of that name.
-  bool IsKeywordVariable() const;
-  // Whether that token can only follow an operand, and cannot begin one.
-  bool EndsOperand(size_t ahead) const;
-  // Whether the next word is this keyword, and not a variable of that name.
-  bool AtPrefix(Keyword keyword) const;
-  bool TryDistinct();
-  bool AtName() const;  // any word, reserved or not
-  absl::StatusOr<std::string> TakeVariable();
-  absl::StatusOr<std::string> TakeName(absl::string_view what);
 
   // Clauses (parser.cc).
   absl::StatusOr<SingleQuery> ParseSingleQuery();
@@ -127,11 +93,6 @@ class Parser {
   absl::Status ApplyModes(MatchClause& match, bool repeatable);
   absl::Status RequireAcyclic(PathPattern& path);
 
-  // parser_hints.cc
-  absl::Status SkipUse();
-  absl::Status SkipHints();
-  absl::Status SkipNames(absl::string_view what);
-
   // parser_subquery.cc
   absl::StatusOr<SubqueryClause> ParseCallSubquery(bool optional);
   absl::Status ParseInTransactions(InTransactions& batches);
@@ -139,10 +100,7 @@ class Parser {
   absl::StatusOr<ForeachClause> ParseForeach();
   absl::StatusOr<LoadCsvClause> ParseLoadCsv();
 
-  // Commands (parser_command.cc). `words` are alternatives, separated by spaces.
-  bool AtWord(absl::string_view words, size_t ahead = 0) const;
-  bool TryWord(absl::string_view words);
-  absl::Status ExpectWord(absl::string_view word);
+  // Commands (parser_command.cc).
   bool AtCommand() const;
   // Fails at one of Neo4j's commands for databases, users and servers that GraphDB lacks.
   absl::Status RefuseAdministration() const;
@@ -150,25 +108,14 @@ class Parser {
 
   // parser_schema.cc
   absl::Status ParseCommandName(CommandClause& command);
-  absl::Status ParseIndexKind(CommandClause& command);
   absl::Status ParseCreateIndex(CommandClause& command);
-  absl::StatusOr<std::string> ParseIndexedPattern(graph::IndexDefinition& index);
-  absl::Status ExpectVariable(absl::string_view variable);
-  absl::Status ParseLookup(absl::string_view variable, const graph::IndexDefinition& index);
-  absl::Status ParseIndexedProperties(absl::string_view variable, graph::IndexDefinition& index);
-  absl::Status ParseProperty(absl::string_view variable, graph::IndexDefinition& index);
-  absl::Status ParseFilterProperties(absl::string_view variable, graph::IndexDefinition& index);
-  absl::Status ParseRequirement(graph::IndexDefinition& index);
   absl::Status ParseDropIndex(CommandClause& command);
 
   // parser_show.cc
-  bool TryWords(absl::string_view first, absl::string_view second);
   bool AtCommandResult() const;
   absl::Status ParseShowOrTerminate(SingleQuery& query);
   absl::Status ParseCommandArguments(CommandClause& command);
   absl::Status ParseListing(CommandClause& command);
-  absl::Status ParseExecutable();
-  absl::Status ParseSchemaListing(CommandClause& command);
   absl::Status ParseCommandResult(CommandClause::Kind kind, SingleQuery& query);
 
   // Patterns (parser_pattern.cc).
@@ -218,14 +165,8 @@ class Parser {
   absl::Status ParseNodeLabels(NodePattern& node, PatternUse use);
   absl::Status ParseRelationshipTypes(RelationshipPattern& relationship, PatternUse use);
 
-  // parser_types.cc. The words of a phrase follow each other.
-  bool TryPhrase(absl::string_view words);
-  bool AtDoubleColon() const;
-  absl::StatusOr<ValueType> ParseType(bool alternatives);
-  absl::StatusOr<ValueType> ParseTypeName();
-  absl::StatusOr<ValueType> ParseTypeSuffixes(ValueType type);
-
   // parser_predicates.cc
+  bool AtDoubleColon() const;
   bool AtPredicate() const;
   ExprOr ParsePredicateOf(ExprPtr operand, uint32_t begin);
   ExprOr ParseIs(ExprPtr operand, uint32_t begin);
@@ -286,16 +227,10 @@ class Parser {
     const uint32_t outer_;
   };
 
-  const absl::string_view text_;
-  const std::vector<Token> tokens_;
-  const Limits& limits_;
   const ExpansionOf expansion_of_;
   // If the text is an expansion: the position and the arguments of the call that it replaces.
   std::optional<uint32_t> call_begin_;
   std::vector<ExprPtr> call_arguments_;
-  std::set<std::string, std::less<>> keyword_variables_;
-  size_t at_ = 0;
-  uint32_t nesting_ = 0;
   uint32_t clauses_ = 0;
   uint32_t deepest_ = 0;
   std::vector<ParameterUse> parameters_;

@@ -22,6 +22,15 @@ bool IsPlainWhen(const Expr& when) {
 
 }  // namespace
 
+bool Parser::AtDoubleColon() const {
+  return At(TokenKind::kColon) && Peek(1).kind == TokenKind::kColon &&
+         AtWord(
+             "ANY ARRAY BOOL BOOLEAN DATE DURATION EDGE FLOAT INT INTEGER LIST LOCAL MAP NODE "
+             "NOTHING NULL PATH PATHS POINT PROPERTY RELATIONSHIP SIGNED STRING TIME TIMESTAMP "
+             "VARCHAR VERTEX ZONED",
+             2);
+}
+
 bool Parser::AtPredicate() const {
   if (AtWord("STARTS ENDS")) return !IsKeywordVariable() || AtKeyword(Keyword::kWith, 1);
   return AtWord("IN CONTAINS IS") || At(TokenKind::kRegexMatch) || AtDoubleColon();
@@ -56,7 +65,7 @@ Parser::ExprOr Parser::ParseIs(ExprPtr operand, uint32_t begin) {
   if (At(TokenKind::kColon) || AtWord("TYPED")) {
     if (Take().kind == TokenKind::kColon)
       GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kColon, "'::'"));
-    GRAPHDB_ASSIGN_OR_RETURN(ValueType type, ParseType(!before_bar_));
+    GRAPHDB_ASSIGN_OR_RETURN(ValueType type, ParseType(*this, !before_bar_));
     test->kind = ExprKind::kIsTyped;
     test->name = type.Text();
     test->type = std::make_shared<ValueType>(std::move(type));

@@ -167,6 +167,40 @@ void CompareInMilliseconds(const std::vector<std::string>& names, Expr& conditio
   }
 }
 
+// Every user may call every function and procedure, so EXECUTABLE selects all of them.
+absl::Status ParseExecutable(TokenReader& in) {
+  if (!in.TryWord("EXECUTABLE") || !in.TryWord("BY") || in.TryWords("CURRENT", "USER")) {
+    return absl::OkStatus();
+  }
+  return NotSupported(in.Peek().begin, "EXECUTABLE BY a user other than CURRENT USER");
+}
+
+absl::Status ParseSchemaListing(TokenReader& in, CommandClause& command) {
+  if (in.AtWord(kUnsupportedListings)) {
+    return NotSupported(in.Peek().begin,
+                        absl::StrCat("SHOW ", absl::AsciiStrToUpper(in.TextOf(in.Peek())),
+                                     "; SHOW lists databases, users, procedures, "
+                                     "functions, settings, indexes, constraints and "
+                                     "transactions"));
+  }
+  if (in.AtWord("INDEX INDEXES", 1) && in.AtWord("BTREE FULLTEXT LOOKUP POINT RANGE TEXT VECTOR")) {
+    command.type = absl::AsciiStrToUpper(in.TextOf(in.Take()));
+  } else if (!in.AtWord("INDEX INDEXES", 1)) {
+    if (in.TryWord("REL RELATIONSHIP")) command.entity = "RELATIONSHIP";
+    if (in.AtWord("NODE")) command.entity = "NODE";
+    in.TryWord("ALL NODE");
+    in.TryWord("PROPERTY");
+    if (in.AtWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS")) {
+      command.type = absl::AsciiStrToUpper(in.TextOf(in.Peek()));
+    }
+    in.TryWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS");
+  }
+  command.kind = in.AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;
+  if (in.TryWord("INDEX INDEXES CONSTRAINT CONSTRAINTS")) return absl::OkStatus();
+  return in.Unexpected(
+      "DATABASES, USERS, PROCEDURES, FUNCTIONS, SETTINGS, INDEXES, CONSTRAINTS or TRANSACTIONS");
+}
+
 }  // namespace
 
 absl::Status Parser::ParseShowOrTerminate(SingleQuery& query) {
@@ -201,12 +235,6 @@ absl::Status Parser::ParseCommandArguments(CommandClause& command) {
   return absl::OkStatus();
 }
 
-bool Parser::TryWords(absl::string_view first, absl::string_view second) {
-  if (!AtWord(first) || !AtWord(second, 1)) return false;
-  at_ += 2;
-  return true;
-}
-
 absl::Status Parser::ParseListing(CommandClause& command) {
   if (TryWord("DATABASE DATABASES")) {
     command.kind = Kind::kShowDatabases;
@@ -232,7 +260,7 @@ absl::Status Parser::ParseListing(CommandClause& command) {
   }
   if (TryWord("PROCEDURE PROCEDURES")) {
     command.kind = Kind::kShowProcedures;
-    return ParseExecutable();
+    return ParseExecutable(*this);
   }
   const bool user_defined = TryWords("USER", "DEFINED");
   const bool built_in = !user_defined && TryWords("BUILT", "IN");
@@ -240,42 +268,9 @@ absl::Status Parser::ParseListing(CommandClause& command) {
   if (TryWord("FUNCTION FUNCTIONS")) {
     command.kind = Kind::kShowFunctions;
     if (user_defined || built_in) command.type = user_defined ? "USER DEFINED" : "BUILT IN";
-    return ParseExecutable();
+    return ParseExecutable(*this);
   }
-  return user_defined || built_in ? Unexpected("FUNCTIONS") : ParseSchemaListing(command);
-}
-
-// Every user may call every function and procedure, so EXECUTABLE selects all of them.
-absl::Status Parser::ParseExecutable() {
-  if (!TryWord("EXECUTABLE") || !TryWord("BY") || TryWords("CURRENT", "USER")) {
-    return absl::OkStatus();
-  }
-  return NotSupported(Peek().begin, "EXECUTABLE BY a user other than CURRENT USER");
-}
-
-absl::Status Parser::ParseSchemaListing(CommandClause& command) {
-  if (AtWord(kUnsupportedListings)) {
-    return NotSupported(Peek().begin, absl::StrCat("SHOW ", absl::AsciiStrToUpper(TextOf(Peek())),
-                                                   "; SHOW lists databases, users, procedures, "
-                                                   "functions, settings, indexes, constraints and "
-                                                   "transactions"));
-  }
-  if (AtWord("INDEX INDEXES", 1) && AtWord("BTREE FULLTEXT LOOKUP POINT RANGE TEXT VECTOR")) {
-    command.type = absl::AsciiStrToUpper(TextOf(Take()));
-  } else if (!AtWord("INDEX INDEXES", 1)) {
-    if (TryWord("REL RELATIONSHIP")) command.entity = "RELATIONSHIP";
-    if (AtWord("NODE")) command.entity = "NODE";
-    TryWord("ALL NODE");
-    TryWord("PROPERTY");
-    if (AtWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS")) {
-      command.type = absl::AsciiStrToUpper(TextOf(Peek()));
-    }
-    TryWord("EXIST EXISTENCE KEY TYPE UNIQUE UNIQUENESS");
-  }
-  command.kind = AtWord("INDEX INDEXES") ? Kind::kShowIndexes : Kind::kShowConstraints;
-  if (TryWord("INDEX INDEXES CONSTRAINT CONSTRAINTS")) return absl::OkStatus();
-  return Unexpected(
-      "DATABASES, USERS, PROCEDURES, FUNCTIONS, SETTINGS, INDEXES, CONSTRAINTS or TRANSACTIONS");
+  return user_defined || built_in ? Unexpected("FUNCTIONS") : ParseSchemaListing(*this, command);
 }
 
 absl::Status Parser::ParseCommandResult(Kind kind, SingleQuery& query) {

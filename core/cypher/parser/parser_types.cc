@@ -2,7 +2,6 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/str_split.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/parser/parser_internal.h"
 #include "core/cypher/value/error.h"
@@ -59,65 +58,48 @@ ValueType ListOfType(ValueType items) {
   return list;
 }
 
-}  // namespace
-
-bool Parser::TryPhrase(absl::string_view words) {
-  size_t count = 0;
-  for (const absl::string_view word : absl::StrSplit(words, ' ')) {
-    if (!AtWord(word, count++)) return false;
-  }
-  at_ += count;
-  return true;
-}
-
-bool Parser::AtDoubleColon() const {
-  return At(TokenKind::kColon) && Peek(1).kind == TokenKind::kColon &&
-         AtWord(
-             "ANY ARRAY BOOL BOOLEAN DATE DURATION EDGE FLOAT INT INTEGER LIST LOCAL MAP NODE "
-             "NOTHING NULL PATH PATHS POINT PROPERTY RELATIONSHIP SIGNED STRING TIME TIMESTAMP "
-             "VARCHAR VERTEX ZONED",
-             2);
-}
-
-absl::StatusOr<ValueType> Parser::ParseType(bool alternatives) {
-  NestingGuard guard(*this);
+absl::StatusOr<ValueType> ParseTypeSuffixes(TokenReader& in, ValueType type) {
+  TokenReader::NestingGuard guard(in);
   GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  ValueType all;
-  size_t count = 0;
-  do {
-    if (++count > kAlternativesMax) return Unexpected("at most 64 alternatives in a type");
-    GRAPHDB_ASSIGN_OR_RETURN(ValueType one, ParseTypeName());
-    GRAPHDB_ASSIGN_OR_RETURN(one, ParseTypeSuffixes(std::move(one)));
-    all.Add(std::move(one));
-  } while (alternatives && TryTake(TokenKind::kPipe));
-  return all;
+  if (in.TryPhrase("NOT NULL") || in.TryTake(TokenKind::kBang))
+    type.kinds &= ~uint32_t{ValueType::kNull};
+  if (!in.TryWord("LIST ARRAY")) return type;
+  return ParseTypeSuffixes(in, ListOfType(std::move(type)));
 }
 
-absl::StatusOr<ValueType> Parser::ParseTypeSuffixes(ValueType type) {
-  NestingGuard guard(*this);
-  GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  if (TryPhrase("NOT NULL") || TryTake(TokenKind::kBang)) type.kinds &= ~uint32_t{ValueType::kNull};
-  if (!TryWord("LIST ARRAY")) return type;
-  return ParseTypeSuffixes(ListOfType(std::move(type)));
-}
-
-absl::StatusOr<ValueType> Parser::ParseTypeName() {
-  if (AtWord("ANY") && AtWord("NODE VERTEX RELATIONSHIP EDGE MAP PROPERTY", 1)) Take();
-  if (TryWord("NOTHING")) return ValueType();
-  if (TryPhrase("PROPERTY VALUE")) return ValueType::PropertyValue();
-  const bool list = TryWord("LIST ARRAY");
+absl::StatusOr<ValueType> ParseTypeName(TokenReader& in) {
+  if (in.AtWord("ANY") && in.AtWord("NODE VERTEX RELATIONSHIP EDGE MAP PROPERTY", 1)) in.Take();
+  if (in.TryWord("NOTHING")) return ValueType();
+  if (in.TryPhrase("PROPERTY VALUE")) return ValueType::PropertyValue();
+  const bool list = in.TryWord("LIST ARRAY");
   for (const TypeName& name : kTypeNames) {
-    if (list || !TryPhrase(name.words)) continue;
-    if (name.kinds != ValueType::kAny || !At(TokenKind::kLess)) {
+    if (list || !in.TryPhrase(name.words)) continue;
+    if (name.kinds != ValueType::kAny || !in.At(TokenKind::kLess)) {
       return ValueType{name.kinds | ValueType::kNull};
     }
     break;
   }
-  GRAPHDB_RETURN_IF_ERROR(Expect(
+  GRAPHDB_RETURN_IF_ERROR(in.Expect(
       TokenKind::kLess, list ? "'<' and a type" : "a type, such as INTEGER or LIST<STRING>"));
-  GRAPHDB_ASSIGN_OR_RETURN(ValueType inner, ParseType(true));
-  GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kGreater, "'|' or '>'"));
+  GRAPHDB_ASSIGN_OR_RETURN(ValueType inner, ParseType(in, true));
+  GRAPHDB_RETURN_IF_ERROR(in.Expect(TokenKind::kGreater, "'|' or '>'"));
   return list ? ListOfType(std::move(inner)) : std::move(inner);
+}
+
+}  // namespace
+
+absl::StatusOr<ValueType> ParseType(TokenReader& in, bool alternatives) {
+  TokenReader::NestingGuard guard(in);
+  GRAPHDB_RETURN_IF_ERROR(guard.Check());
+  ValueType all;
+  size_t count = 0;
+  do {
+    if (++count > kAlternativesMax) return in.Unexpected("at most 64 alternatives in a type");
+    GRAPHDB_ASSIGN_OR_RETURN(ValueType one, ParseTypeName(in));
+    GRAPHDB_ASSIGN_OR_RETURN(one, ParseTypeSuffixes(in, std::move(one)));
+    all.Add(std::move(one));
+  } while (alternatives && in.TryTake(TokenKind::kPipe));
+  return all;
 }
 
 }  // namespace graphdb::cypher

@@ -97,13 +97,10 @@ class Planner {
   std::vector<int> Walk(Match& match, const PatternHop& hop);
   PlanPtr PlanPathValue(PlanPtr plan, const PathPattern& path);
   PlanPtr PlanShortest(PlanPtr plan, Match& match, absl::Span<const PathPattern* const> paths);
-  static bool SearchAnswers(ShortestPathNode& node, const PathPattern& path,
-                            const std::vector<Conjunct*>& conditions);
   // planner_quantified.cc
   PlanPtr PlanPaths(PlanPtr plan, const MatchClause& match);
   PlanPtr PlanSelection(PlanPtr plan, const std::vector<PatternPart>& parts);
   void PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node);
-  void AddPrefixTests(const Pattern& pattern, RepeatNode& node) const;
   // Path searches (planner_search.cc).
   class SearchDraft;
   int FirstSpareSlot() const;

@@ -76,6 +76,40 @@ bool BoundsLength(const Expr& test, const PathPattern& path) {
          !ReadsPath(*test.args[1 - side], path);
 }
 
+// Gives the search what it can test on its way. Returns true if any shortest path that it then
+// finds either satisfies all of the conditions or shows that no path does.
+bool SearchAnswers(ShortestPathNode& node, const PathPattern& path,
+                   const std::vector<Conjunct*>& conditions) {
+  bool answers = true;
+  for (const Conjunct* condition : conditions) {
+    if (const auto test = StepTestOf(*condition->expr, path)) {
+      node.tests.push_back(*test);
+      continue;
+    }
+    answers = answers && BoundsLength(*condition->expr, path);
+  }
+  return answers;
+}
+
+// An allReduce() over a list of the hop that fails for a path also fails for each longer one.
+void AddPrefixTests(const Pattern& pattern, const std::set<int>& bound, RepeatNode& node) {
+  std::set<int> lists;
+  for (const auto& variable : node.hop->repeated->variables) lists.insert(variable.list_slot);
+  for (const Conjunct& conjunct : pattern.conjuncts) {
+    const Expr* const list = conjunct.done ? nullptr : ListOfAllReduce(*conjunct.expr);
+    if (list == nullptr || !IsVariable(*list) || !lists.contains(list->slot)) continue;
+    if (conjunct.needs_all || NeedsPlan(*conjunct.expr)) continue;
+    const Expr& reduce = *conjunct.expr->args[0];
+    std::set<int> others;
+    AppendNeeds(*reduce.args[0], others);
+    AppendNeeds(*reduce.args[2], others);
+    const auto is_fixed = [&](int slot) {
+      return bound.contains(slot) && !lists.contains(slot) && (node.into || slot != node.to_slot);
+    };
+    if (std::ranges::all_of(others, is_fixed)) node.prefix_tests.push_back(conjunct.expr);
+  }
+}
+
 }  // namespace
 
 bool Planner::AreBound(const std::set<int>& slots) const {
@@ -185,7 +219,7 @@ PlanPtr Planner::PlanHop(PlanPtr plan, Match& match, const Step& step) {
     node->reversed = !from_left;
     fill(*node);
     PlanRepetition(*relationship.repeated, *node);
-    if (options_.optimize && from_left) AddPrefixTests(match.pattern, *node);
+    if (options_.optimize && from_left) AddPrefixTests(match.pattern, bound_, *node);
     return node;
   }
   auto node = Make<VarExpandNode>(std::move(plan));
@@ -368,21 +402,6 @@ PlanPtr Planner::PlanShortest(PlanPtr plan, Match& match,
   node->exhaustive = true;
   if (!on_path.empty()) node->children.push_back(Test(ArgumentPlan(&node->argument), on_path));
   return node;
-}
-
-// Gives the search what it can test on its way. Returns true if any shortest path that it then
-// finds either satisfies all of the conditions or shows that no path does.
-bool Planner::SearchAnswers(ShortestPathNode& node, const PathPattern& path,
-                            const std::vector<Conjunct*>& conditions) {
-  bool answers = true;
-  for (const Conjunct* condition : conditions) {
-    if (const auto test = StepTestOf(*condition->expr, path)) {
-      node.tests.push_back(*test);
-      continue;
-    }
-    answers = answers && BoundsLength(*condition->expr, path);
-  }
-  return answers;
 }
 
 PlanPtr Planner::PlanPattern(PlanPtr plan, const std::vector<PatternPart>& parts, bool keys_first) {

@@ -1,6 +1,4 @@
 // Quantified paths and the selectors of shortest paths.
-#include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/cypher/planner/planner_internal.h"
@@ -48,25 +46,6 @@ void Planner::PlanRepetition(const RepeatedPattern& repeated, RepeatNode& node) 
   rows_ = rows;
   for (const RepeatedPattern::Variable& variable : repeated.variables)
     bound_.insert(variable.list_slot);
-}
-
-// An allReduce() over a list of the hop that fails for a path also fails for each longer one.
-void Planner::AddPrefixTests(const Pattern& pattern, RepeatNode& node) const {
-  std::set<int> lists;
-  for (const auto& variable : node.hop->repeated->variables) lists.insert(variable.list_slot);
-  for (const Conjunct& conjunct : pattern.conjuncts) {
-    const Expr* const list = conjunct.done ? nullptr : ListOfAllReduce(*conjunct.expr);
-    if (list == nullptr || !IsVariable(*list) || !lists.contains(list->slot)) continue;
-    if (conjunct.needs_all || NeedsPlan(*conjunct.expr)) continue;
-    const Expr& reduce = *conjunct.expr->args[0];
-    std::set<int> others;
-    AppendNeeds(*reduce.args[0], others);
-    AppendNeeds(*reduce.args[2], others);
-    const auto is_fixed = [&](int slot) {
-      return IsBound(slot) && !lists.contains(slot) && (node.into || slot != node.to_slot);
-    };
-    if (std::ranges::all_of(others, is_fixed)) node.prefix_tests.push_back(conjunct.expr);
-  }
 }
 
 }  // namespace graphdb::cypher
