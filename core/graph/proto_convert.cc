@@ -30,6 +30,7 @@ absl::StatusOr<Value> ListFrom(const v1::ListValue& list, int depth) {
     GRAPHDB_ASSIGN_OR_RETURN(Value value, FromNested(item, depth));
     out.push_back(std::move(value));
   }
+  for (const double item : list.floats()) out.push_back(Value::Float(item));
   return Value::List(std::move(out));
 }
 

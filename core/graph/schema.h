@@ -14,7 +14,11 @@ namespace graphdb::graph {
 
 struct GraphStatistics;
 
-inline constexpr size_t kIndexesMax = 256;         // schema.indexes_max, with constraints
+inline constexpr size_t kIndexesMax = 10'000;    // schema.indexes_max, with constraints
+inline constexpr size_t kEarlyIndexesMax = 256;  // the same below cluster version 11
+// schema.bytes_max: of more than kEarlyIndexesMax definitions. One log entry may hold two such
+// lists.
+inline constexpr size_t kSchemaBytesMax = 3u << 20;
 inline constexpr size_t kIndexPropertiesMax = 16;  // schema.index_properties_max
 inline constexpr size_t kIndexLabelsMax = 64;      // schema.index_labels_max
 

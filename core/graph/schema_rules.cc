@@ -1,6 +1,7 @@
 #include "core/graph/schema_rules.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -138,6 +139,7 @@ absl::Status ValidateDefinitions(const std::vector<IndexDefinition>& definitions
         absl::StrCat("limit schema.indexes_max (", kIndexesMax, ") is exceeded"));
   }
   absl::string_view last;
+  size_t bytes = 0;
   for (const IndexDefinition& definition : definitions) {
     GRAPHDB_RETURN_IF_ERROR(ValidateDefinition(definition));
     if (definition.name == kLabelIndexName) {
@@ -147,8 +149,18 @@ absl::Status ValidateDefinitions(const std::vector<IndexDefinition>& definitions
       return absl::InvalidArgumentError(absl::StrCat(
           "index `", definition.name, "` is listed twice, or the names are not sorted"));
     }
+    bytes += definition.name.size();
+    for (const std::string& label : definition.labels()) bytes += label.size();
+    for (const std::string& property : definition.properties) bytes += property.size();
   }
-  return absl::OkStatus();
+  return CheckSchemaBytes(definitions.size(), bytes);
+}
+
+absl::Status CheckSchemaBytes(size_t count, size_t bytes) {
+  if (count <= kEarlyIndexesMax || bytes <= kSchemaBytesMax) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat(
+      "limit schema.bytes_max (", kSchemaBytesMax,
+      ") is exceeded by the definitions of indexes and constraints; use shorter names"));
 }
 
 std::string Describe(const IndexDefinition& definition) {
@@ -162,9 +174,13 @@ std::string Describe(const IndexDefinition& definition) {
 
 std::vector<IndexDefinition> Without(const std::vector<IndexDefinition>& these,
                                      const std::vector<IndexDefinition>& others) {
+  std::multimap<absl::string_view, const IndexDefinition*> by_name;
+  for (const IndexDefinition& other : others) by_name.emplace(other.name, &other);
   std::vector<IndexDefinition> rest;
   for (const IndexDefinition& one : these) {
-    if (std::find(others.begin(), others.end(), one) == others.end()) rest.push_back(one);
+    const auto [first, end] = by_name.equal_range(one.name);
+    const auto is_it = [&one](const auto& named) { return *named.second == one; };
+    if (std::none_of(first, end, is_it)) rest.push_back(one);
   }
   return rest;
 }

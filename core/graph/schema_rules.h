@@ -24,6 +24,8 @@ absl::string_view KindTitle(const IndexDefinition& definition);
 absl::Status ValidateDefinition(const IndexDefinition& definition);
 // Also requires distinct names in ascending order, other than that of the label index.
 absl::Status ValidateDefinitions(const std::vector<IndexDefinition>& definitions);
+// kResourceExhausted if that many definitions may not take that many bytes (schema.bytes_max).
+absl::Status CheckSchemaBytes(size_t count, size_t bytes);
 
 // For example "constraint `email` on (:Person {email})". Control characters are not escaped.
 std::string Describe(const IndexDefinition& definition);

@@ -115,7 +115,6 @@ class Applier {
   // `prepared` is the record of the earlier pieces, or empty.
   absl::Status PutIntents(const v1::Prepare& prepare, const Touched& touched,
                           v1::PreparedRecord prepared);
-  absl::Status ListValues(const Touched& touched, v1::WrittenValues* values) const;
   // Lists them in `keys` and returns their kinds.
   uint32_t PutReadIntents(Timestamp start_ts, const Touched& touched, uint32_t first_range,
                           v1::PreparedRecord* keys);

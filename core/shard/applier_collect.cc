@@ -11,6 +11,7 @@
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/collect.h"
 #include "core/storage/element_keys.h"

@@ -12,6 +12,7 @@
 #include "core/shard/imported_keys.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/counts.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
 #include "core/shard/run_target.h"
@@ -21,7 +22,10 @@
 namespace graphdb::shard {
 
 absl::Status Applier::Control(const v1::ShardControl& control) {
-  if (control.action_case() == v1::ShardControl::ACTION_NOT_SET) return absl::OkStatus();
+  const bool only_reports = control.action_case() == v1::ShardControl::ACTION_NOT_SET;
+  const bool of_migration = control.has_live_role() || state_.live().role().mode() != v1::LIVE_NONE;
+  result_->reports_definitions = !control.brief() && (only_reports || of_migration);
+  if (only_reports) return absl::OkStatus();
   const auto key_sets = state_.indexes().key_generations();
   const bool imported = state_.import().copying();
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
@@ -80,13 +84,13 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
     case v1::ShardControl::kUndoCopy:
       return live.Undo(control.undo_copy(), &result_->undo_after);
     case v1::ShardControl::kSchema: {
-      if (!state_.has_indexes()) return false;
+      if (!state_.has_indexes() || !CanFollow(control.schema(), state_.indexes())) return false;
       if (HasKeysVersion() && control.schema().revision() > state_.indexes().schema_revision()) {
         FollowKeySets(control.schema(), state_.mutable_indexes());
       }
       // Counting the elements again would hide any that have been lost (rule K1).
       const bool keeps = has_integrity_version && HasElementCounts(state_.indexes());
-      FollowSchema(shard_, control.schema(), state_.mutable_indexes(), batch_);
+      GRAPHDB_RETURN_IF_ERROR(FollowSchema(reader_, shard_, control.schema(), &state_, batch_));
       state_.mutable_indexes()->set_keeps_element_counts(keeps && !state_.indexes().counted());
       return true;
     }

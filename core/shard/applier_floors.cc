@@ -13,6 +13,7 @@
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/live_side.h"
 #include "core/shard/session_marks.h"
@@ -52,6 +53,9 @@ absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
     state_.mutable_live()->set_stored_earlier(true);
   }
   if (reaches(&Features::garbage_queue)) BeginGarbageQueue();
+  if (reaches(&Features::large_schemas)) {
+    GRAPHDB_RETURN_IF_ERROR(SplitSchemaIfLarge(reader_, shard_, state_.mutable_indexes(), batch_));
+  }
   state_.set_cluster_version(version);
   PutState();
   return absl::OkStatus();

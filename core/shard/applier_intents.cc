@@ -8,6 +8,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/applier.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
 #include "core/shard/validation.h"
@@ -32,6 +33,25 @@ bool WritesFollow(const v1::PieceProgress& progress, const Touched& touched) {
   return std::all_of(touched.writes.begin(), touched.writes.end(), [&](const v1::TxnWrite* write) {
     return PlaceOf(progress.last_write()) < PlaceOf(write->key());
   });
+}
+
+absl::Status ListValues(const Touched& touched, LoadedIndexes loaded, storage::NodeReader nodes,
+                        v1::WrittenValues* values) {
+  const auto add = [&](absl::string_view key, absl::string_view record) {
+    GRAPHDB_RETURN_IF_ERROR(AddLabels(record, values));
+    GRAPHDB_RETURN_IF_ERROR(loaded.LoadForElement(key, record));
+    return AddIndexKeys(loaded.state(), record, values);
+  };
+  values->set_last_number(loaded.state().last_number());
+  for (const v1::TxnWrite* write : touched.writes) {
+    if (WriteKind(write->key()) != kNodeWrite) continue;
+    if (!write->tombstone()) GRAPHDB_RETURN_IF_ERROR(add(write->key(), write->value()));
+    if (write->create() || GRAPHDB_MUTANT("rule-X2.lists-old-values")) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
+                             nodes.At(write->key(), kMaxTimestamp));
+    if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(add(write->key(), before->value));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -88,24 +108,6 @@ uint32_t Applier::PutReadIntents(Timestamp start_ts, const Touched& touched, uin
   return kinds;
 }
 
-absl::Status Applier::ListValues(const Touched& touched, v1::WrittenValues* values) const {
-  const auto add = [&](absl::string_view record) {
-    GRAPHDB_RETURN_IF_ERROR(AddLabels(record, values));
-    return AddIndexKeys(state_.indexes(), record, values);
-  };
-  values->set_last_number(state_.indexes().last_number());
-  storage::NodeReader nodes(reader_, nodes_);
-  for (const v1::TxnWrite* write : touched.writes) {
-    if (WriteKind(write->key()) != kNodeWrite) continue;
-    if (!write->tombstone()) GRAPHDB_RETURN_IF_ERROR(add(write->value()));
-    if (write->create() || GRAPHDB_MUTANT("rule-X2.lists-old-values")) continue;
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
-                             nodes.At(write->key(), kMaxTimestamp));
-    if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(add(before->value));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status Applier::PutIntents(const v1::Prepare& prepare, const Touched& touched,
                                  v1::PreparedRecord prepared) {
   const Timestamp start_ts(prepare.txn().start_ts());
@@ -127,7 +129,8 @@ absl::Status Applier::PutIntents(const v1::Prepare& prepare, const Touched& touc
   }
   const bool many = prepare.pieces() > 0 || touched.writes.size() >= kListedValuesWritesMin();
   if (HasKeysVersion() && many)
-    GRAPHDB_RETURN_IF_ERROR(ListValues(touched, keys->mutable_values()));
+    GRAPHDB_RETURN_IF_ERROR(ListValues(touched, {reader_, shard_, state_.indexes()},
+                                       {reader_, nodes_}, keys->mutable_values()));
   if (prepare.pieces() > 0) {
     v1::PieceProgress* const progress = prepared.mutable_pieces();
     // A piece from before cluster version 7 has listed no labels.

@@ -67,6 +67,9 @@ struct Features {
   // A shard records how far expired session marks reach before it removes them (rule T7).
   bool forgotten_sessions = version >= 11;
   bool wide_vector_indexes = version >= 11;  // with several labels, or with properties for filters
+  // More than 256 indexes and constraints, and a large schema in many records (rule X14).
+  bool large_schemas = version >= 11;
+  bool large_results = version >= 11;  // a write may return more than is kept for retries (rule T7)
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

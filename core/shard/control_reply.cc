@@ -6,7 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/hold_table.h"
-#include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"

@@ -344,7 +344,7 @@ TEST(ShardFormatsTest, StoredFieldsKeepTheirNumbersAndTypes) {
         v1::TxnRecord::descriptor(),          v1::WriteIntentRecord::descriptor(),
         v1::MarkBlock::descriptor(),          v1::CatalogVersion::descriptor(),
         v1::BackupPiece::descriptor(),        v1::GarbageRecord::descriptor(),
-        v1::AgeRecord::descriptor()}) {
+        v1::AgeRecord::descriptor(),          v1::LabelIndexes::descriptor()}) {
     ListFields(*stored, &lines);
   }
   std::ifstream in("core/shard/testdata/stored-fields.txt");

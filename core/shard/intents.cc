@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -270,7 +271,11 @@ absl::StatusOr<bool> IntentFinder::AnyNodePasses(const v1::PreparedRecord& recor
                                                  size_t* budget) const {
   const auto any_listed = [&](const v1::PreparedRecord& keys) -> absl::StatusOr<bool> {
     const v1::WrittenValues& values = keys.values();
-    if (keys.has_values() && RulesOut(values, values.labels(), *indexes_, filters)) return false;
+    if (keys.has_values()) {
+      LoadedIndexes loaded(reader_, shard_, *indexes_);
+      GRAPHDB_RETURN_IF_ERROR(loaded.LoadForFilters(filters));
+      if (RulesOut(values, values.labels(), loaded.state(), filters)) return false;
+    }
     return AnyListedPasses(keys, Tag::kNode, test, budget);
   };
   if (!record.has_pieces()) return any_listed(record);

@@ -41,7 +41,7 @@ void MetaLeader::Step(const MetaEvent& event, std::vector<MetaEffect>* effects) 
 }
 
 void MetaLeader::On(const meta_event::BecameLeader& event, Effects* effects) {
-  const absl::StatusOr<v1::MetaStateView> state = MetaStateMachine::Load(engine_);
+  const absl::StatusOr<v1::MetaStateView> state = MetaStateMachine::LoadBrief(engine_);
   if (!state.ok()) return;  // damage: the node has been stopped for it, and serves nothing
   leading_ = true;
   term_ = event.term;
@@ -209,8 +209,9 @@ void MetaLeader::ServeReads(Effects* effects) {
   }
 }
 
+// The host adds the definitions of a large schema, which it has in memory.
 void MetaLeader::ReplyState(uint64_t id, Effects* effects) {
-  absl::StatusOr<v1::MetaStateView> state = MetaStateMachine::Load(engine_);
+  absl::StatusOr<v1::MetaStateView> state = MetaStateMachine::LoadBrief(engine_);
   v1::MetaResponse response = Answer(state.ok() ? v1::SHARD_OK : v1::SHARD_NOT_LEADER);
   if (state.ok()) *response.mutable_state() = *std::move(state);
   effects->push_back(meta_effect::Reply{id, std::move(response)});

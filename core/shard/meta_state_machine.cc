@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/shard/large_schema.h"
 #include "core/shard/meta_members.h"
 #include "core/shard/meta_past.h"
 #include "core/shard/records.h"
@@ -77,6 +78,12 @@ void ApplyRaiseAllocators(const v1::RaiseAllocators& raise, v1::MetaStateView* s
   if (const uint64_t skipped = raise.skipped_revisions(); skipped != 0) {
     state->mutable_schema()->set_revision(state->schema().revision() + skipped);
     state->mutable_users()->set_revision(state->users().revision() + skipped);
+    // A shard may have a revision that was lost.
+    if (state->schema().has_large()) {
+      v1::LargeSchema* const large = state->mutable_schema()->mutable_large();
+      large->clear_recent();
+      large->set_recent_from(state->schema().revision());
+    }
   }
   if (!GRAPHDB_MUTANT("rule-M1.import-raises-oracle")) {
     state->set_oracle_bound(std::max(state->oracle_bound(), raise.timestamp() + 1));
@@ -103,15 +110,47 @@ void ApplyBeginHistory(const v1::History& next, v1::MetaStateView* state) {
   if (next.parent() == current) *state->mutable_history() = next;
 }
 
+absl::Status ChangeLargeSchema(const v1::PutSchema& put, const env::KvReader& engine,
+                               v1::Schema* schema, env::KvBatch* batch, MetaApplyResult* result) {
+  if (!put.schema().partial()) {
+    GRAPHDB_RETURN_IF_ERROR(LoadAllDefinitions(engine, kMetaGroup, schema));
+  }
+  const v1::PutSchema& change = result->schema_change.emplace(
+      put.schema().partial() ? put : Difference(*schema, put.schema()));
+  v1::Schema next = change.schema();
+  *next.mutable_large() = schema->large();
+  GRAPHDB_RETURN_IF_ERROR(NoteDifference(engine, change, next.mutable_large()));
+  StoreDifference(kMetaGroup, change, batch);
+  next.set_partial(schema->partial());
+  next.mutable_indexes()->Swap(schema->mutable_indexes());
+  if (!next.partial()) MergeDifference(change, &next);
+  *schema = std::move(next);
+  return absl::OkStatus();
+}
+
 // The commands that also write records beside the state.
 absl::Status ApplyWithRecords(const v1::MetaCommand& command, const env::KvReader& engine,
-                              v1::MetaStateView* state, env::KvBatch* batch) {
+                              v1::MetaStateView* state, env::KvBatch* batch,
+                              MetaApplyResult* result) {
   if (command.has_add_marks()) return ApplyMarks(command.add_marks(), engine, state, batch);
+  const bool running = state->backup().running();
+  const bool adds_catalog_version =
+      command.has_put_backup() ? command.put_backup().running() && !running : running;
+  if (adds_catalog_version && state->schema().partial()) {
+    GRAPHDB_RETURN_IF_ERROR(LoadAllDefinitions(engine, kMetaGroup, state->mutable_schema()));
+  }
   if (command.has_put_backup()) return ApplyBackup(command.put_backup(), engine, state, batch);
   if (command.has_put_schema()) {
     const v1::Schema& schema = command.put_schema().schema();
     if (schema.revision() != state->schema().revision() + 1) return absl::OkStatus();
-    *state->mutable_schema() = schema;
+    if (state->schema().has_large()) {
+      GRAPHDB_RETURN_IF_ERROR(
+          ChangeLargeSchema(command.put_schema(), engine, state->mutable_schema(), batch, result));
+    } else if (schema.has_large()) {
+      return absl::OkStatus();  // it was derived from a state that a recovery has lost
+    } else {
+      *state->mutable_schema() = schema;
+    }
   } else {
     if (command.put_users().revision() != state->users().revision() + 1) return absl::OkStatus();
     *state->mutable_users() = command.put_users();
@@ -163,7 +202,7 @@ absl::Status ApplyBody(const v1::MetaCommand& command, const env::KvReader& engi
     case Body::kPutUsers:
     case Body::kAddMarks:
     case Body::kPutBackup:
-      return ApplyWithRecords(command, engine, state, batch);
+      return ApplyWithRecords(command, engine, state, batch, result);
     case Body::kPutTopology:
       ApplyTopology(command.put_topology(), state);
       return absl::OkStatus();
@@ -188,6 +227,20 @@ absl::Status ApplyBody(const v1::MetaCommand& command, const env::KvReader& engi
 }
 
 std::string StateKeyOfMeta() { return StateKey(kMetaGroup); }
+
+void StoreMetaState(v1::MetaStateView* state, env::KvBatch* batch) {
+  if (FeaturesOf(*state).large_schemas && IsLarge(state->schema())) {
+    v1::Schema* const schema = state->mutable_schema();
+    if (!schema->has_large()) {
+      StoreDifference(kMetaGroup, Difference(v1::Schema(), *schema), batch);
+      v1::LargeSchema summary = SummaryOf(*schema);
+      *schema->mutable_large() = std::move(summary);
+    }
+    schema->clear_indexes();
+    schema->set_partial(true);
+  }
+  batch->Put(StateKeyOfMeta(), EncodeRecord(*state));
+}
 
 }  // namespace
 
@@ -217,14 +270,22 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
   result.proposer_term = Term(parsed.proposer_term());
   result.proposal = parsed.proposal();
   result.kind = parsed.body_case();
-  GRAPHDB_ASSIGN_OR_RETURN(v1::MetaStateView state, Load(engine));
+  GRAPHDB_ASSIGN_OR_RETURN(v1::MetaStateView state, LoadBrief(engine));
   GRAPHDB_RETURN_IF_ERROR(ApplyBody(parsed, engine, &state, batch, &result));
-  if (!result.refused) batch->Put(StateKeyOfMeta(), EncodeRecord(state));
+  if (!result.refused) StoreMetaState(&state, batch);
   result.oracle_bound = Timestamp(state.oracle_bound());
   return result;
 }
 
 absl::StatusOr<v1::MetaStateView> MetaStateMachine::Load(const env::KvReader& engine) {
+  GRAPHDB_ASSIGN_OR_RETURN(v1::MetaStateView state, LoadBrief(engine));
+  if (state.schema().partial()) {
+    GRAPHDB_RETURN_IF_ERROR(LoadAllDefinitions(engine, kMetaGroup, state.mutable_schema()));
+  }
+  return state;
+}
+
+absl::StatusOr<v1::MetaStateView> MetaStateMachine::LoadBrief(const env::KvReader& engine) {
   GRAPHDB_ASSIGN_OR_RETURN(std::optional<v1::MetaStateView> state,
                            GetRecord<v1::MetaStateView>(engine, "meta state", StateKeyOfMeta()));
   return state.has_value() ? *std::move(state) : v1::MetaStateView();

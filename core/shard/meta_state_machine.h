@@ -11,6 +11,9 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
@@ -33,6 +36,8 @@ struct MetaApplyResult {
   uint64_t first_id = 0;  // AllocateIds: [first_id, first_id + count)
   uint32_t count = 0;
   Timestamp oracle_bound;  // after this entry
+  std::optional<v1::PutSchema>
+      schema_change;  // of a schema that was large before, as of Difference
 };
 
 class MetaStateMachine {
@@ -46,6 +51,8 @@ class MetaStateMachine {
 
   // cluster_id is empty before founding.
   static absl::StatusOr<v1::MetaStateView> Load(const env::KvReader& engine);
+  // The same without the definitions of a large schema.
+  static absl::StatusOr<v1::MetaStateView> LoadBrief(const env::KvReader& engine);
 
  private:
   uint32_t newest_;

@@ -9,6 +9,7 @@
 #include "core/graph/schema_proto.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/intents.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
@@ -39,7 +40,7 @@ void AddKeySetOf(const v1::IndexDefinition& constraint, Timestamp complete_from,
   if (absl::c_any_of(schema->key_sets(), is_same)) return;
   const auto number = static_cast<uint32_t>(schema->key_sets_size());
   v1::KeySet* const set = schema->add_key_sets();
-  set->set_generation(KeyGeneration(schema->revision(), number));
+  set->set_generation(KeyGeneration(1 + number / kSetsPerRevision, number % kSetsPerRevision));
   set->set_label(constraint.label());
   *set->mutable_properties() = constraint.properties();
   set->set_complete_from(complete_from.value());
@@ -50,7 +51,8 @@ void AddKeySetOf(const v1::IndexDefinition& constraint, Timestamp complete_from,
 void AddFoundingIndexes(const v1::IndexDefinitions& definitions, v1::Schema* schema) {
   for (const v1::IndexDefinition& definition : definitions.indexes()) {
     if (definition.name().empty()) continue;  // it only marks the list
-    schema->set_revision(1);
+    // Each definition may get a set of unique keys, whose generation is that of a past revision.
+    schema->set_revision(1 + static_cast<uint64_t>(schema->indexes_size()) / kSetsPerRevision);
     if (graph::IsConstraint(definition)) schema->set_enforced_since(1);
     v1::SchemaIndex* const index = schema->add_indexes();
     *index->mutable_definition() = definition;
@@ -71,7 +73,7 @@ RestoredData PlanRestoredData(const storage::RestoreMarker& marker) {
   }
   AddLabelIndex(&data.indexes);
   env::KvBatch unused;
-  FollowSchema(ShardId(0), data.schema, &data.indexes, &unused);
+  FollowWholeSchema(ShardId(0), data.schema, &data.indexes, &unused);
   for (v1::ShardIndex& index : *data.indexes.mutable_indexes()) index.set_built(true);
   data.indexes.set_counted(true);
   return data;
@@ -173,7 +175,7 @@ void PutRestoredShard(const RestoredData& data, ShardId shard, uint32_t num_shar
   if (data.has_garbage) state.set_collect_due(1);
   CountHolders(0, 0, state.mutable_prepared());
   v1::IndexState* const indexes = state.mutable_indexes();
-  FollowSchema(shard, data.schema, indexes, batch);  // for the shard's copy of the schema
+  FollowWholeSchema(shard, data.schema, indexes, batch);  // for the shard's copy of the schema
   *indexes = data.indexes;
   indexes->set_journal_from(std::max<uint64_t>(data.to_seq.value(), 1));
   for (const v1::KeySet& set : data.schema.key_sets()) {

@@ -71,7 +71,8 @@ struct ApplyResult {
   bool more_to_drop = false;                // by raised floors: more than goes with one entry
   bool state_changed = false;               // what LoadShardState reads is another now
   bool control_refused = false;             // control: the action had no effect
-  std::string undo_after;                   // control: as in ShardControlReply
+  bool reports_definitions = false;  // control: the reply has all definitions of a large schema
+  std::string undo_after;            // control: as in ShardControlReply
   // Control: the leader adds this page to its reply.
   std::optional<v1::ListRetries> list_retries;
   std::optional<v1::ListKeyChanges> list_key_changes;  // likewise

@@ -12,6 +12,7 @@
 #include "core/shard/index/constraint_search.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/filter_intents.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/index/page_relationships.h"
 #include "core/shard/index/search.h"
 #include "core/shard/index/search_aids.h"
@@ -109,13 +110,18 @@ absl::StatusOr<v1::SearchResult> SearchAny(const SearchContext& context,
 
 absl::Status AddDerived(const env::KvReader& reader, const StoredRead& read, Timestamp ts,
                         const ReadOptions& options, v1::ReadResponse* out) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto state, GetRecord<v1::ShardStateRecord>(
-                                                 reader, "shard state", StateKey(options.shard)));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      auto state, GetRecord<v1::ShardStateRecord>(reader, "shard state", StateKey(options.shard)));
   if (!state.has_value()) return absl::DataLossError("the shard has no state record");
   if (read.image.has_value()) {
     const ImageLimits limits{EntriesMax(0, options), options.bytes_max};
     GRAPHDB_ASSIGN_OR_RETURN(*out->mutable_image(),
                              ReadImagePage(reader, options.shard, *state, *read.image, ts, limits));
+  }
+  if (read.search.has_value() && state->indexes().by_label()) {
+    LoadedIndexes loaded(reader, options.shard, state->indexes());
+    GRAPHDB_RETURN_IF_ERROR(loaded.LoadForFilters(FiltersOf(*read.search)));
+    *state->mutable_indexes() = loaded.state();
   }
   if (read.search.has_value()) {
     SearchLimits limits{EntriesMax(read.search->limit(), options), options.bytes_max};

@@ -4,19 +4,17 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/graph/schema.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
 namespace {
 
 constexpr Hash128 kUniqueHashKey{0x6772617068646220, 0x756e697175652031};
-constexpr uint64_t kSetsPerRevision = 256;
-static_assert(graph::kIndexesMax <= kSetsPerRevision);
 
 std::string KeyWriteKey(ShardId shard) {
   return storage::ShardKey(storage::Tag::kShardMeta, shard, "key-write");
@@ -53,7 +51,10 @@ absl::StatusOr<KeyBuilder> LastKeyBuilder(const env::KvReader& reader, ShardId s
 
 }  // namespace
 
-uint64_t KeyGeneration(uint64_t revision, uint32_t n) { return revision * kSetsPerRevision + n; }
+uint64_t KeyGeneration(uint64_t revision, uint32_t n) {
+  GRAPHDB_CHECK_LT(n, kSetsPerRevision);
+  return revision * kSetsPerRevision + n;
+}
 
 uint64_t GenerationOfKey(absl::string_view unique_key) {
   return LoadBig64(unique_key.data() + unique_key.size() - sizeof(uint64_t));

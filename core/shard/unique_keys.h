@@ -20,6 +20,9 @@
 
 namespace graphdb::shard {
 
+// One revision of the schema adds at most this many sets.
+inline constexpr uint32_t kSetsPerRevision = 256;
+
 // Of the key set number `n` that a revision of the schema adds.
 uint64_t KeyGeneration(uint64_t revision, uint32_t n);
 uint64_t GenerationOfKey(absl::string_view unique_key);

@@ -168,7 +168,7 @@ TEST(SnapshotIndexesTest, TheLimitsOfTheSchemaApply) {
   SnapshotHeader header = DeltaHeader();
   const auto error = [&header] { return std::string(Read(Write(header, {})).status().message()); };
   const auto add = [&header] {
-    header.indexes.push_back({absl::StrCat(1000 + header.indexes.size()), "L", {"p"}, false});
+    header.indexes.push_back({absl::StrCat(100'000 + header.indexes.size()), "L", {"p"}, false});
   };
   while (header.indexes.size() < graph::kIndexesMax) add();
   std::vector<std::string>& properties = header.indexes[0].properties;

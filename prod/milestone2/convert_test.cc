@@ -235,13 +235,13 @@ TEST_F(ConvertTest, ReplaysTheLogInOrder) {
 TEST_F(ConvertTest, ListsThePropertyIndexesThatCannotBeCarried) {
   std::string log = LogRecord(0, NodeJson(1)) + LogRecord(6, R"({"PropertyKey":""})");
   for (size_t i = 0; i <= graph::kIndexesMax; ++i) {
-    log += LogRecord(6, absl::StrCat(R"({"PropertyKey":"k)", 1000 + i, R"("})"));
+    log += LogRecord(6, absl::StrCat(R"({"PropertyKey":"k)", 100'000 + i, R"("})"));
   }
   Put("wal/wal.log", log);
   const Result result = Converted(data_);
   EXPECT_EQ(result.header.indexes.size(), graph::kIndexesMax);
   ExpectParts(result.report.ToString(), {"not carried over: 2", "the key is empty or too long",
-                                         "\"k1256\": limit schema.indexes_max"});
+                                         "\"k110000\": limit schema.indexes_max"});
 }
 
 TEST_F(ConvertTest, StopsAtTheFirstDamagedRecordAndSaysSo) {

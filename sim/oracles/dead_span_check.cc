@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/shard/index/elements.h"
+#include "core/shard/index/label_records.h"
 #include "core/storage/element_keys.h"
 #include "sim/oracles/stored_versions.h"
 
@@ -20,6 +21,9 @@ class SpanJudge {
   SpanJudge(const env::KvReader& engine, uint32_t shards) : engine_(engine) {
     for (uint32_t shard = 0; shard < shards; ++shard) {
       states_.push_back(StoredState(engine, ShardId(static_cast<uint16_t>(shard))));
+      // CheckIndexes reports a malformed record.
+      shard::LoadAllIndexes(engine, ShardId(static_cast<uint16_t>(shard)), &states_.back())
+          .IgnoreError();
       floor_ = std::max(floor_, Timestamp(states_.back().read_floor()));
     }
   }

@@ -19,6 +19,7 @@
 #include "core/graph/schema_proto.h"
 #include "core/graph/text/postings.h"
 #include "core/shard/cluster_version.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/meta_state_machine.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -288,12 +289,13 @@ absl::StatusOr<Faults> FindIndexFaults(const env::KvReader& engine, uint32_t sha
   bool settled = true;  // the newest versions are those of one moment
   for (uint32_t number = 0; number < shards; ++number) {
     const ShardId shard(static_cast<uint16_t>(number));
-    GRAPHDB_ASSIGN_OR_RETURN(const auto state, shard::GetRecord<v1::ShardStateRecord>(
-                                                   engine, "shard state", shard::StateKey(shard)));
+    GRAPHDB_ASSIGN_OR_RETURN(auto state, shard::GetRecord<v1::ShardStateRecord>(
+                                             engine, "shard state", shard::StateKey(shard)));
     if (!state.has_value()) continue;
     // Such a replica is between two log indexes (rule L8).
     GRAPHDB_ASSIGN_OR_RETURN(const auto loading, engine.Get(cluster::LoadingRecordKey(shard)));
     if (loading.has_value()) continue;
+    GRAPHDB_RETURN_IF_ERROR(shard::LoadAllIndexes(engine, shard, &*state));
     Scan scan;
     for (const v1::SlotRange& slots : state->slots()) {
       const storage::SlotRange span{Slot(static_cast<uint16_t>(slots.first())),

@@ -167,6 +167,9 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"ranked-postings", 2, 8},
     {"counted-posting-bytes", 1, 32},
     {"type-scan-nodes", 1, 2},
+    {"small-schema-indexes", 1, 2},
+    {"recent-definitions", 1, 4},
+    {"bolt-copied-bytes", 1, 256},
 };
 
 }  // namespace graphdb::sim

@@ -42,11 +42,13 @@ absl::Status CheckOwnIndexes(const v1::MetaStateView& meta, const v1::IndexDefin
                      "; remove it with DROP ", one.is_constraint() ? "CONSTRAINT" : "INDEX",
                      " and create it after the import; nothing was changed"));
   }
-  if (own.size() + theirs.size() <= graph::kIndexesMax) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("the file has ", theirs.size(), " indexes and constraints and this cluster ",
-                   own.size(), " of its own, which exceeds schema.indexes_max (",
-                   graph::kIndexesMax, "); nothing was changed"));
+  // A file with more definitions than the version allows waits for the next one.
+  const size_t most =
+      schema::IndexesMax({std::max(meta.cluster_version(), schema::VersionFor(theirs))});
+  if (own.size() + theirs.size() <= most) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the file has ", theirs.size(), " indexes and constraints and this cluster ", own.size(),
+      " of its own, which exceeds schema.indexes_max (", most, "); nothing was changed"));
 }
 
 // CheckOwnIndexes has passed while writes were stopped, so only a definition whose CREATE was never
@@ -55,7 +57,8 @@ Definitions IndexesAfterImport(const v1::MetaStateView& meta) {
   const Definitions theirs = schema::FromProto(meta.copy().next_indexes());
   Definitions all = theirs;
   for (graph::IndexDefinition& own : schema::OwnIndexes(meta)) {
-    if (all.size() < graph::kIndexesMax && WhyItCannotStay(own, theirs).empty()) {
+    if (all.size() < schema::IndexesMax(shard::FeaturesOf(meta)) &&
+        WhyItCannotStay(own, theirs).empty()) {
       all.push_back(std::move(own));
     }
   }

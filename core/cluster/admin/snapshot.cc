@@ -92,7 +92,7 @@ Task<absl::Status> PlanNewFile(const control::Context& context, bool delta, Plan
   header.snapshot_id = plan->hold->id();
   if (delta) co_return absl::OkStatus();
   const absl::Status set = co_await plan->hold->SetTimestamp(header.to_seq, header.id_bound,
-                                                             schema::ToProto(header.indexes));
+                                                             schema::ForHold(header.indexes));
   co_return absl::IsFailedPrecondition(set) ? absl::OkStatus() : set;  // Finish reports that
 }
 
@@ -112,6 +112,14 @@ Task<absl::Status> PlanResumedFile(const control::Context& context, std::string 
   plan->header.to_seq = Timestamp(hold->info.timestamp());
   plan->header.id_bound = hold->id_bound;
   plan->header.indexes = schema::FromProto(hold->indexes);
+  if (!hold->indexes.digest().empty()) {
+    plan->header.indexes = schema::FromProto(schema::InForce(plan->schema));
+    if (schema::ForHold(plan->header.indexes).digest() != hold->indexes.digest()) {
+      co_return absl::FailedPreconditionError(
+          absl::StrCat("export ", id, " cannot be resumed, because indexes or constraints have ",
+                       "changed; run the export again without --resume"));
+    }
+  }
   plan->header.snapshot_id = id;
   plan->hold = control::Hold::Adopt(context, std::move(id));
   co_return co_await plan->hold->Renew();

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "core/base/threshold.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/shard/index/counts.h"
+#include "core/shard/large_schema.h"
 
 namespace graphdb::cluster::control {
 namespace {
@@ -32,16 +34,32 @@ bool DiffersGreatly(const Counts& a, const Counts& b) {
 
 }  // namespace
 
-const graph::Catalog& CatalogCache::Get() {
-  const v1::Schema& schema = context_.host.Meta().schema();
-  if (std::exchange(revision_, schema.revision()) != schema.revision()) {
-    ++catalog_.version;
-    catalog_.indexes.clear();
+void CatalogCache::FollowSchema(const v1::Schema& schema) {
+  const uint64_t known = std::exchange(revision_, schema.revision());
+  ++catalog_.version;
+  std::vector<graph::IndexDefinition>& online = catalog_.indexes;
+  if (!schema.has_large() || known < schema.large().recent_from() || known > schema.revision()) {
+    online.clear();
     for (const v1::SchemaIndex& index : schema.indexes()) {
       if (index.phase() == v1::INDEX_ONLINE)
-        catalog_.indexes.push_back(schema::FromProto(index.definition()));
+        online.push_back(schema::FromProto(index.definition()));
+    }
+    return;
+  }
+  for (const v1::LargeSchema::Change& change : schema.large().recent()) {
+    if (change.revision() <= known) continue;
+    auto at = std::ranges::lower_bound(online, change.name(), {}, &graph::IndexDefinition::name);
+    if (at != online.end() && at->name == change.name()) at = online.erase(at);
+    const v1::SchemaIndex* const index = shard::FindInWhole(schema, change.name());
+    if (index != nullptr && index->phase() == v1::INDEX_ONLINE) {
+      online.insert(at, schema::FromProto(index->definition()));
     }
   }
+}
+
+const graph::Catalog& CatalogCache::Get() {
+  const v1::Schema& schema = context_.host.Meta().schema();
+  if (revision_ != schema.revision()) FollowSchema(schema);
   const bool searches_types = shard::FeaturesOf(context_.host.Meta()).large_queries;
   if (std::exchange(catalog_.searches_types, searches_types) != searches_types) ++catalog_.version;
   const Instant now = context_.env.clock.Monotonic();
@@ -61,9 +79,12 @@ std::shared_ptr<const graph::Catalog> CatalogCache::Shared() {
 }
 
 const graph::Catalog& CatalogCache::For(std::shared_ptr<const graph::GraphStatistics> statistics) {
-  if (of_image_.of_image != statistics || of_image_.indexes != Get().indexes) {
+  const std::vector<graph::IndexDefinition>& indexes = Get().indexes;
+  const bool differs =
+      std::exchange(image_revision_, revision_) != revision_ && of_image_.indexes != indexes;
+  if (differs) of_image_.indexes = indexes;
+  if (of_image_.of_image != statistics || differs) {
     ++of_image_.version;
-    of_image_.indexes = Get().indexes;
     of_image_.of_image = std::move(statistics);
   }
   return of_image_;

@@ -24,13 +24,15 @@ class CatalogCache {
   const graph::Catalog& For(std::shared_ptr<const graph::GraphStatistics> statistics);
 
  private:
+  void FollowSchema(const v1::Schema& schema);
   void ReadCounts();
 
   const Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
   graph::Catalog of_image_;
   std::shared_ptr<const graph::Catalog> shared_;
-  uint64_t revision_ = 0;
+  uint64_t revision_ = 0;        // of the schema in `catalog_`
+  uint64_t image_revision_ = 0;  // likewise, in `of_image_`
   std::optional<Instant> counted_at_;
 };
 

@@ -43,8 +43,10 @@ std::vector<Completion<NodeAnswer>> Context::AskAll(const v1::NodeRequest& reque
   return answers;
 }
 
-Task<absl::StatusOr<v1::MetaStateView>> Context::MetaState() const {
+Task<absl::StatusOr<v1::MetaStateView>> Context::MetaState(
+    std::optional<v1::IndexScope> scope) const {
   v1::MetaRequest request;
+  if (scope.has_value()) *request.mutable_scope() = *std::move(scope);
   request.mutable_get_state();
   absl::StatusOr<v1::MetaResponse> answer = co_await router.AskMeta(std::move(request));
   if (!answer.ok()) co_return absl::UnavailableError(answer.status().message());

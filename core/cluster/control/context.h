@@ -89,8 +89,8 @@ struct Context {
   // is not in use.
   std::vector<Completion<NodeAnswer>> AskAll(const v1::NodeRequest& request,
                                              Duration timeout) const;
-  // A linearizable read of the meta group's state.
-  Task<absl::StatusOr<v1::MetaStateView>> MetaState() const;
+  // A linearizable read of the meta group's state. With a scope, a large schema is partial.
+  Task<absl::StatusOr<v1::MetaStateView>> MetaState(std::optional<v1::IndexScope> scope = {}) const;
 };
 
 // The client of a job.

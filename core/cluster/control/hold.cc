@@ -194,7 +194,7 @@ Task<absl::Status> Hold::Renew() { return SendRenewal(lease_, false); }
 Task<absl::Status> Hold::SetTimestamp(Timestamp timestamp, uint64_t id_bound,
                                       v1::IndexDefinitions indexes) {
   // Replicas of an older program would not store the field.
-  if (!indexes.indexes().empty()) *hold_.mutable_indexes() = std::move(indexes);
+  if (indexes.ByteSizeLong() > 0) *hold_.mutable_indexes() = std::move(indexes);
   hold_.set_timestamp(timestamp.value());
   hold_.set_id_bound(id_bound);
   return Renew();

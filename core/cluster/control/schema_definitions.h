@@ -26,6 +26,10 @@ v1::IndexDefinitions InForce(const v1::Schema& schema);
 std::vector<graph::IndexDefinition> InForceThroughout(const v1::Schema& before,
                                                       const v1::Schema& after);
 
+// What the hold of an export records of them. Every report of a shard lists its holds, so a long
+// list is replaced by its digest.
+v1::IndexDefinitions ForHold(const std::vector<graph::IndexDefinition>& definitions);
+
 // The definitions that did not come with the file that was imported or restored last. Includes
 // constraints that are still being created.
 std::vector<graph::IndexDefinition> OwnIndexes(const v1::MetaStateView& meta);

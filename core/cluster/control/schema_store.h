@@ -8,11 +8,14 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "core/cluster/control/shard_control.h"
 #include "core/graph/schema.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster::schema {
 
@@ -26,15 +29,28 @@ Task<absl::StatusOr<v1::MetaStateView>> AwaitIndexVersion(const control::Context
 using Edit = std::function<absl::StatusOr<bool>(v1::Schema* next)>;
 
 // Applies `edit` to the current schema until the result is stored or it has nothing to change.
-// Returns the schema then. `edit` must recognize its own effect.
-Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit);
+// Returns the schema then. `edit` must recognize its own effect. With a scope, `edit` and the
+// caller may get a partial schema.
+Task<absl::StatusOr<v1::Schema>> Update(const control::Context& context, Edit edit,
+                                        std::optional<v1::IndexScope> scope = {});
+
+// The definition with this name and those of its label, and also those of `label` if it is set.
+v1::IndexScope ScopeOf(const std::string& name, const std::optional<std::string>& label = {});
+v1::IndexScope ScopeOfUniqueness();
+
+// schema.indexes_max at the cluster version of `features`.
+size_t IndexesMax(shard::Features features);
+// kResourceExhausted if `schema`, which may be partial, has no room for another definition.
+absl::Status CheckRoom(const v1::Schema& schema, const v1::IndexDefinition& added,
+                       shard::Features features);
 
 // For a change that depends on more than the schema: Offer stores `next` only if it is still the
 // Successor of the stored schema. The caller reads the state again to learn the outcome.
 v1::Schema Successor(v1::Schema schema);
 Task<absl::Status> Offer(const control::Context& context, v1::Schema next);
 
-// Returns once every shard has at least the revision of `schema`.
+// Returns once every shard has at least the revision of `schema`, which may be partial. So may
+// the schemas in the replies.
 Task<absl::StatusOr<control::ControlReplies>> Publish(const control::Context& context,
                                                       v1::Schema schema);
 

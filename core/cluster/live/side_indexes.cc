@@ -72,6 +72,8 @@ void DescribeIndexes(const Context& context, const ControlReplies& shards, v1::S
   });
   const bool capable = shard::FeaturesOf(context.host.Meta()).indexes;
   if (newest == shards.end() || (!capable && newest->schema().revision() == 0)) return;
+  // Only a shard that has no role in the migration omits definitions, and it refuses the request.
+  if (newest->schema().partial()) return;
   DescribeIndexes(newest->schema(), state);
   state->set_indexes_uniform(shards.size() == context.options.num_shards);
   state->set_indexes_built(true);

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/topology/placement.h"
 #include "core/graph/schema_proto.h"
+#include "core/shard/large_schema.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -49,6 +50,13 @@ void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness
   if (request.has_find_marks()) return ServeMarks(request.find_marks(), std::move(reply));
   const bool changes_catalog = request.has_put_schema() || request.has_put_users();
   const uint64_t id = ++last_request_;
+  if (!request.has_get_timestamps()) {
+    reply = [this, scope = request.has_scope() ? std::optional(request.scope()) : std::nullopt,
+             next = std::move(reply)](v1::MetaResponse response) mutable {
+      AddDefinitions(scope, &response);
+      next(std::move(response));
+    };
+  }
   replies_.Insert(id, std::move(reply));
   const bool witnessed = request.has_get_timestamps() && group_.ReadIndexWith(witness).has_value();
   Step(shard::meta_event::Request{id, std::move(request), witnessed});
@@ -57,6 +65,20 @@ void MetaHost::Serve(v1::MetaRequest&& request, Reply reply, const raft::Witness
     v1::MetaRequest next;
     next.mutable_get_timestamps()->set_count(1);
     Serve(std::move(next), [](const v1::MetaResponse&) {});
+  }
+}
+
+void MetaHost::AddDefinitions(const std::optional<v1::IndexScope>& scope,
+                              v1::MetaResponse* response) const {
+  if (!response->state().schema().partial()) return;
+  v1::Schema* const schema = response->mutable_state()->mutable_schema();
+  if (schema->revision() != view_.schema().revision() || !view_.schema().has_large()) {
+    response->Clear();
+    response->set_status(v1::SHARD_BUSY);
+  } else if (scope.has_value()) {
+    shard::AddExcerpt(view_.schema(), *scope, schema);
+  } else {
+    *schema = view_.schema();
   }
 }
 
@@ -152,15 +174,32 @@ void MetaHost::ProposeFounding() {
     found->set_cluster_version(shard::VersionWith(&shard::Features::later_analyzers));
   if (graph::HasWideVectorIndex(founding.indexes))
     found->set_cluster_version(shard::VersionWith(&shard::Features::wide_vector_indexes));
+  if (founding.indexes.size() > graph::kEarlyIndexesMax)
+    found->set_cluster_version(shard::VersionWith(&shard::Features::large_schemas));
   found->set_cluster_version(std::max(found->cluster_version(), founding_version_));
   Propose(std::move(command));
 }
 
 void MetaHost::LoadView() {
-  absl::StatusOr<v1::MetaStateView> view = shard::MetaStateMachine::Load(env_.kv);
+  view_.clear_schema();
+  UpdateView(nullptr);
+}
+
+void MetaHost::UpdateView(const v1::PutSchema* change) {
+  const bool keeps_definitions = view_.schema().has_large();
+  absl::StatusOr<v1::MetaStateView> view = keeps_definitions
+                                               ? shard::MetaStateMachine::LoadBrief(env_.kv)
+                                               : shard::MetaStateMachine::Load(env_.kv);
   if (!view.ok()) {
     env_.process.Halt(view.status());
     return;
+  }
+  if (keeps_definitions) {
+    v1::Schema* const schema = view->mutable_schema();
+    schema->mutable_indexes()->Swap(view_.mutable_schema()->mutable_indexes());
+    schema->clear_partial();
+    if (change != nullptr) shard::MergeDifference(*change, schema);
+    GRAPHDB_CHECK_EQ(static_cast<uint32_t>(schema->indexes_size()), schema->large().count());
   }
   view_ = *std::move(view);
   if (view_.cluster_id().empty()) return;
@@ -241,7 +280,7 @@ void MetaHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 
 void MetaHost::Applied(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::kNormal) {
-    LoadView();
+    UpdateView(result_.schema_change.has_value() ? &*result_.schema_change : nullptr);
     on_view_();
   }
   Step(shard::meta_event::Applied{entry.index, std::move(result_)});

@@ -70,6 +70,9 @@ class MetaHost final : public StateMachine {
   void Carry(shard::meta_effect::Propose&& effect);
   void Carry(shard::meta_effect::ReadIndex&& effect);
   void ProposeFounding();
+  // `change` leads from the schema in the view to the stored one. It may be null.
+  void UpdateView(const v1::PutSchema* change);
+  void AddDefinitions(const std::optional<v1::IndexScope>& scope, v1::MetaResponse* response) const;
   void ServeMarks(const v1::FindMarks& request, Reply reply);
   v1::MetaResponse FindMarks(const v1::FindMarks& request);
 

@@ -43,7 +43,8 @@ bool IsCached(absl::string_view key) {
   switch (storage::TagOfKey(key)) {
     case storage::Tag::kShardMeta:
       return key.substr(kShardHeadBytes) == "state" ||
-             absl::StartsWith(key.substr(kShardHeadBytes), "dropped/");
+             absl::StartsWith(key.substr(kShardHeadBytes), "dropped/") ||
+             absl::StartsWith(key.substr(kShardHeadBytes), "indexes/");
     case storage::Tag::kFilterIntent:
       return key.size() == kShardHeadBytes;
     case storage::Tag::kCount:

@@ -1,5 +1,6 @@
 // RecordCache: an engine that keeps in memory the few records which nearly every log entry reads:
-// a shard's state, its list of filter intents, its counts, and what it has dropped of a session.
+// a shard's state, its list of filter intents, its counts, the indexes of a label, and what it has
+// dropped of a session.
 //
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at

@@ -13,6 +13,9 @@
 #include "core/cypher/api/fragment.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
+#include "core/shard/index/follow.h"
+#include "core/shard/large_schema.h"
+#include "core/shard/meta_state_machine.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/txn/client/transaction_manager.h"
 
@@ -72,6 +75,18 @@ void RefuseHoldInBackfill(const shard::ShardStateView& state, v1::ShardControl* 
       control->take_hold().hold().keeps_versions_from() != 0) {
     control->mutable_take_hold()->mutable_hold()->clear_taken_at();
   }
+}
+
+// The recent part of a large schema if that is enough for the shard, and otherwise all of `schema`.
+v1::Schema SchemaToFollow(const v1::Schema& schema, const shard::ShardStateView& state,
+                          const env::KvReader& engine) {
+  if (!schema.has_large() || !state.indexes.has_value()) return schema;
+  absl::StatusOr<v1::MetaStateView> meta = shard::MetaStateMachine::LoadBrief(engine);
+  const bool suffices =
+      meta.ok() && meta->schema().revision() == schema.revision() &&
+      shard::CanFollow(meta->schema(), *state.indexes) &&
+      shard::LoadRecentDefinitions(engine, kMetaGroup, meta->mutable_schema()).ok();
+  return suffices ? meta->schema() : schema;
 }
 
 }  // namespace
@@ -134,7 +149,8 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
     following_schema_ = true;
     v1::ShardRequest request;
     request.set_epoch(leader_.state().epoch.value());
-    *request.mutable_control()->mutable_schema() = schema;
+    *request.mutable_control()->mutable_schema() = SchemaToFollow(schema, leader_.state(), env_.kv);
+    request.mutable_control()->set_brief(schema.has_large());
     Serve(std::move(request), [this](const v1::ShardResponse&) { following_schema_ = false; });
   }
   Build();

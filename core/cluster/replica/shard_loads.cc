@@ -9,6 +9,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/shard_host.h"
 #include "core/env/workers.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/records.h"
 #include "core/shard/run_target.h"
 
@@ -77,6 +78,7 @@ absl::Status ShardHost::ApplyLoaded(const raft::Entry& entry, const std::string&
 
 Task<absl::StatusOr<PreparedLoad>> ShardHost::LoadRun(v1::IngestRun run) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::ShardStateRecord state, StateBeforeLoad(env_.kv, group_.group()));
+  GRAPHDB_CO_RETURN_IF_ERROR(shard::LoadAllIndexes(env_.kv, group_.group(), &state));
   run_loader_ =
       std::make_unique<RunLoader>(env_.kv, group_.group(), std::move(state), std::move(run));
   absl::Status status;

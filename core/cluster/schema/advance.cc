@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
@@ -14,6 +15,7 @@
 #include "core/cluster/schema/key_sets.h"
 #include "core/graph/schema_rules.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 #include "core/shard/records.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/property_constraints.h"
@@ -118,7 +120,8 @@ void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* n
 
 Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name,
                                          ScanDriver driver) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+  const v1::IndexScope scope = ScopeOf(name);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState(scope));
   const v1::SchemaIndex* const index = FindIndex(meta.schema(), name);
   if (index == nullptr || index->phase() == v1::INDEX_ONLINE || !shard::FeaturesOf(meta).indexes ||
       AwaitsLocalPart(context, name)) {
@@ -160,7 +163,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
     }
     return false;
   };
-  co_return co_await Update(context, step);
+  co_return co_await Update(context, step, scope);
 }
 
 bool AllOnline(const v1::Schema& schema) {
@@ -169,12 +172,13 @@ bool AllOnline(const v1::Schema& schema) {
 }
 
 Task<absl::Status> AdvanceAll(const control::Context& context) {
-  const v1::Schema known = context.host.Meta().schema();
+  std::vector<std::string> pending;
+  for (const v1::SchemaIndex& index : context.host.Meta().schema().indexes()) {
+    if (index.phase() != v1::INDEX_ONLINE) pending.push_back(index.definition().name());
+  }
   absl::Status status;
-  for (const v1::SchemaIndex& index : known.indexes()) {
-    if (index.phase() == v1::INDEX_ONLINE) continue;
-    status.Update(
-        (co_await Advance(context, index.definition().name(), ScanDriver::kMetaLeader)).status());
+  for (const std::string& name : pending) {
+    status.Update((co_await Advance(context, name, ScanDriver::kMetaLeader)).status());
   }
   co_return status;
 }

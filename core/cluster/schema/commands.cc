@@ -127,6 +127,7 @@ class Commands final : public cypher::SchemaCommands {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const uint32_t version, co_await NewAnalyzerVersion(context_));
       if (version > 1) wanted.set_analyzer_version(version);
     }
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitHigherLimit());
     std::string name = wanted.name();
     const Edit add = [&](v1::Schema* next) -> absl::StatusOr<bool> {
       if (const auto lookup = FindLookup(*next, wanted.name())) {
@@ -141,16 +142,14 @@ class Commands final : public cypher::SchemaCommands {
         if ((if_not_exists && Satisfies(rival->definition(), asked)) || repeated) return false;
         return ExistsError(FromProto(rival->definition()), FromProto(asked));
       }
-      if (static_cast<size_t>(next->indexes_size()) >= graph::kIndexesMax) {
-        return absl::ResourceExhaustedError(
-            absl::StrCat("limit schema.indexes_max (", graph::kIndexesMax, ") is exceeded"));
-      }
+      GRAPHDB_RETURN_IF_ERROR(CheckRoom(*next, wanted, context_.router.features()));
       v1::SchemaIndex* const index = next->add_indexes();
       *index->mutable_definition() = wanted;
       index->set_created(next->revision());
       return true;
     };
-    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema, co_await Change(add));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::Schema schema,
+                                co_await Change(add, ScopeOf(name, wanted.label())));
     const bool created = OwnRequest(schema) != nullptr;
     NoteBackground(BuildContinuesText(IsConstraint(wanted), name));
     const absl::Status online = co_await AwaitOnline(std::move(schema), name, IsConstraint(wanted));
@@ -177,7 +176,7 @@ class Commands final : public cypher::SchemaCommands {
       RemoveIndex(name, next);
       return true;
     };
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(remove));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(remove, ScopeOf(name)));
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema, name, /*exists=*/false));
     if (constraint && OwnRequest(schema) != nullptr) co_await AwaitKeys(name);
     co_return OwnRequest(schema) != nullptr;
@@ -217,6 +216,16 @@ class Commands final : public cypher::SchemaCommands {
     co_return meta.status();
   }
 
+  // A new cluster may not have reached its version yet.
+  Task<absl::Status> AwaitHigherLimit() {
+    const auto known = static_cast<size_t>(context_.host.Meta().schema().indexes_size());
+    if (context_.router.features().large_schemas || known < graph::kEarlyIndexesMax) {
+      co_return absl::OkStatus();
+    }
+    const uint32_t wanted = shard::VersionWith(&shard::Features::large_schemas);
+    co_return (co_await control::AwaitRisingVersion(context_, wanted)).status();
+  }
+
   txn::AsyncOr<bool> CreateLookup(graph::IndexDefinition wanted, bool if_not_exists) {
     if (wanted.name.empty()) {
       wanted.name = wanted.relationships ? GeneratedName(ToProto(wanted)) : kLabelIndexName;
@@ -233,7 +242,8 @@ class Commands final : public cypher::SchemaCommands {
       if (!changes) co_return false;
       GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitLookupVersion());
     }
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema, co_await Change(add));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::Schema schema,
+                                co_await Change(add, ScopeOf(wanted.name)));
     // Confirm looks at the indexes that shards build, which a lookup index is not among.
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Confirm(schema, wanted.name, /*exists=*/false));
     co_return OwnRequest(schema) != nullptr;
@@ -275,7 +285,8 @@ class Commands final : public cypher::SchemaCommands {
 
   Task<Permission> AskShards(uint64_t revision) {
     co_await context_.host.transactions().MakeWayForWrite();
-    const v1::ShardControl nothing;
+    v1::ShardControl nothing;
+    nothing.set_brief(context_.host.Meta().schema().has_large());
     const absl::StatusOr<control::ControlReplies> shards =
         co_await control::ControlAll(context_, nothing);
     if (GRAPHDB_BUGGIFY("schema.change_is_slow"))
@@ -284,7 +295,7 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   // Applies `edit` once for this request, however often the request arrives.
-  Task<absl::StatusOr<v1::Schema>> Change(const Edit& edit) {
+  Task<absl::StatusOr<v1::Schema>> Change(const Edit& edit, v1::IndexScope scope) {
     Permission open = co_await AskShards(0);
     bool outdated = false;
     bool proposed = false;
@@ -320,10 +331,10 @@ class Commands final : public cypher::SchemaCommands {
       record->set_issued_unix_s(issued);
       return true;
     };
-    absl::StatusOr<v1::Schema> schema = co_await Update(context_, once);
+    absl::StatusOr<v1::Schema> schema = co_await Update(context_, once, scope);
     while (schema.ok() && outdated) {  // repeats only after another change of the schema
       open = co_await AskShards(schema->revision());
-      schema = co_await Update(context_, once);
+      schema = co_await Update(context_, once, scope);
     }
     const bool transient = absl::IsUnavailable(schema.status()) && !txn::IsMoved(refusal);
     if (transient && (request_.retry || (proposed && refusal.ok()))) {
@@ -336,12 +347,21 @@ class Commands final : public cypher::SchemaCommands {
     if (schema.revision() == 0 || GRAPHDB_MUTANT("rule-X6.confirms")) co_return absl::OkStatus();
     if (GRAPHDB_BUGGIFY("schema.confirmation_is_slow"))
       co_await context_.router.Sleep(Duration::Milliseconds(500));
-    const absl::StatusOr<control::ControlReplies> shards = co_await Publish(context_, schema);
+    absl::StatusOr<control::ControlReplies> shards = co_await Publish(context_, schema);
+    const auto is_ahead = [&schema](const v1::ShardControlReply& shard) {
+      const v1::Schema& own = shard.schema();
+      return own.has_origin() && own.partial() && own.revision() != schema.revision();
+    };
+    if (shards.ok() && std::any_of(shards->begin(), shards->end(), is_ahead)) {
+      const v1::ShardControl with_definitions;
+      shards = co_await control::ControlAll(context_, with_definitions);
+    }
     const absl::Status open = shards.ok() ? AcceptsWrites(*shards) : shards.status();
     if (!open.ok()) co_return Unknown(open);
     // After a cutover and a rollback, the schema is the one that was copied from the other side.
     for (const v1::ShardControlReply& shard : *shards) {
-      if (shard.schema().has_origin() && (FindIndex(shard.schema(), name) != nullptr) != exists &&
+      const v1::Schema& own = shard.schema().partial() ? schema : shard.schema();
+      if (own.has_origin() && (FindIndex(own, name) != nullptr) != exists &&
           !GRAPHDB_MUTANT("rule-X6.survives-switches")) {
         co_return Unknown(absl::AbortedError("a migration or another statement has undone it"));
       }
@@ -389,7 +409,7 @@ class Commands final : public cypher::SchemaCommands {
     }
     for (Duration pause = kPauseFirst; Stopped().ok() && context_.router.Now() < end;
          pause = std::min(pause * 2, kKeysPauseMax)) {
-      const absl::StatusOr<v1::MetaStateView> meta = co_await context_.MetaState();
+      const absl::StatusOr<v1::MetaStateView> meta = co_await context_.MetaState(ScopeOf(name));
       if (!meta.ok()) break;
       const v1::SchemaIndex* const index = FindIndex(meta->schema(), name);
       const auto is_retired = [](const v1::KeySet& set) { return set.retired(); };

@@ -1,10 +1,12 @@
 #include "core/cluster/schema/key_sets.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -29,9 +31,35 @@ constexpr Duration kPoll = Duration::Milliseconds(100);
 constexpr int kPageAttemptsMax = 30;
 constexpr uint32_t kPagesPerStep = 2;  // of tuning.scan_page_nodes, from all shards together
 
-bool LacksKeySet(const v1::Schema& schema, const v1::SchemaIndex& index) {
-  return txn::EnforcesUniqueness(index, /*relationships=*/false) && !index.has_duplicates() &&
-         txn::FindKeySet(schema, index.definition()) == nullptr;
+// The label and the properties of a constraint or a set.
+using KeySubject = std::pair<absl::string_view, std::vector<absl::string_view>>;
+
+template <typename Constraint>
+KeySubject KeySubjectOf(const Constraint& constraint) {
+  return {constraint.label(), {constraint.properties().begin(), constraint.properties().end()}};
+}
+
+// Of constraints that would share a set, it lists the first.
+std::vector<const v1::IndexDefinition*> LackingKeySets(const v1::Schema& schema) {
+  std::set<KeySubject> served;
+  for (const v1::KeySet& set : schema.key_sets()) {
+    if (!set.retired()) served.insert(KeySubjectOf(set));
+  }
+  std::vector<const v1::IndexDefinition*> lacking;
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (txn::EnforcesUniqueness(index, /*relationships=*/false) && !index.has_duplicates() &&
+        served.insert(KeySubjectOf(index.definition())).second) {
+      lacking.push_back(&index.definition());
+    }
+  }
+  return lacking;
+}
+
+// Whether the set is incomplete although its constraint is online.
+bool AwaitsBuild(const v1::Schema& schema, const v1::KeySet& set) {
+  if (set.complete_from() != 0) return false;
+  const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
+  return index != nullptr && index->phase() == v1::INDEX_ONLINE;
 }
 
 const v1::KeySet* FindLive(const v1::Schema& schema, uint64_t generation) {
@@ -55,7 +83,7 @@ Task<absl::Status> RemoveSets(const Context& context, std::set<uint64_t> generat
     return true;
   };
   GRAPHDB_COVER("schema.key_set_removed");
-  co_return (co_await Update(context, remove)).status();
+  co_return (co_await Update(context, remove, ScopeOfUniqueness())).status();
 }
 
 // `timestamp` is above every commit of the build.
@@ -75,7 +103,7 @@ Task<absl::Status> EndBuild(const Context& context, v1::KeySet set, Outcome outc
   const Edit end = [&](v1::Schema* next) {
     return EndKeyBuild(set.generation(), outcome, timestamp, next);
   };
-  co_return (co_await Update(context, end)).status();
+  co_return (co_await Update(context, end, ScopeOfUniqueness())).status();
 }
 
 txn::AsyncOr<txn::KeyBuildStep> BuildPage(txn::TransactionManager& manager, const v1::KeySet& set,
@@ -150,17 +178,19 @@ Task<absl::Status> Step(const Context& context, v1::Schema schema) {
   }
   if (!retired.empty()) co_return co_await RemoveSets(context, std::move(retired));
   if (!AllAcceptWrites(shards)) co_return absl::UnavailableError("writes are off");
-  const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
-  if (absl::c_any_of(schema.indexes(), lacks)) {
+  if (!LackingKeySets(schema).empty()) {
     const Edit add = AddKeySets;
-    co_return (co_await Update(context, add)).status();
+    co_return (co_await Update(context, add, ScopeOfUniqueness())).status();
+  }
+  std::map<uint64_t, size_t> vouchers;  // by generation
+  for (const v1::ShardControlReply& shard : shards) {
+    for (const uint64_t generation : shard.key_generations()) ++vouchers[generation];
   }
   for (const v1::KeySet& set : schema.key_sets()) {
-    if (!AllVouchFor(shards, set)) {
+    if (vouchers[set.generation()] < shards.size()) {
       co_return co_await EndBuild(context, set, Outcome::kVoid, Timestamp());
     }
-    const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
-    if (set.complete_from() == 0 && index != nullptr && index->phase() == v1::INDEX_ONLINE) {
+    if (AwaitsBuild(schema, set)) {
       if (CanScan(shards)) co_return co_await ContinueBuild(context, schema, set, shards);
       co_return co_await Build(context, set);
     }
@@ -172,12 +202,12 @@ Task<absl::Status> Step(const Context& context, v1::Schema schema) {
 
 bool AddKeySets(v1::Schema* next) {
   uint32_t added = 0;
-  for (const v1::SchemaIndex& index : next->indexes()) {
-    if (!LacksKeySet(*next, index)) continue;
+  for (const v1::IndexDefinition* const constraint : LackingKeySets(*next)) {
+    if (added == shard::kSetsPerRevision) break;  // the meta leader adds the rest
     v1::KeySet* const set = next->add_key_sets();
     set->set_generation(shard::KeyGeneration(next->revision(), added++));
-    set->set_label(index.definition().label());
-    *set->mutable_properties() = index.definition().properties();
+    set->set_label(constraint->label());
+    *set->mutable_properties() = constraint->properties();
     if (!GRAPHDB_MUTANT("rule-X7.writers-know-the-set")) next->set_enforced_since(next->revision());
   }
   return added > 0;
@@ -204,18 +234,15 @@ bool EndKeyBuild(uint64_t generation, Outcome outcome, Timestamp ended, v1::Sche
 bool HasKeyWork(const v1::MetaStateView& meta) {
   const v1::Schema& schema = meta.schema();
   const auto is_due = [&](const v1::KeySet& set) {
-    const v1::SchemaIndex* const index = txn::FindConstraint(schema, set);
-    const bool online = index != nullptr && index->phase() == v1::INDEX_ONLINE;
-    return set.retired() || (set.complete_from() == 0 && online);
+    return set.retired() || AwaitsBuild(schema, set);
   };
-  const auto lacks = [&](const v1::SchemaIndex& index) { return LacksKeySet(schema, index); };
   return shard::FeaturesOf(meta).unique_keys &&
-         (absl::c_any_of(schema.key_sets(), is_due) || absl::c_any_of(schema.indexes(), lacks));
+         (absl::c_any_of(schema.key_sets(), is_due) || !LackingKeySets(schema).empty());
 }
 
 Task<void> AdvanceKeySets(const Context& context) {
   for (;;) {  // each round changes the schema
-    const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState();
+    const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState(ScopeOfUniqueness());
     if (meta.ok() && !HasKeyWork(*meta)) co_return;
     absl::Status status = meta.status();
     if (status.ok()) status = co_await Step(context, meta->schema());

@@ -10,6 +10,7 @@
 #include "core/cluster/statement/memory_queue.h"
 #include "core/cluster/statement/query_error.h"
 #include "core/cypher/api/datum_proto.h"
+#include "core/txn/client/batch_executor.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -194,12 +195,18 @@ txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
   GRAPHDB_CO_RETURN_IF_ERROR(summary.status());
   const bool has_remark = choice != nullptr && plan_.profile();
   AddSummary(*std::move(summary), has_remark ? choice->Remark() : "", &results.tail());
-  co_return means_.stores_result&& transaction.has_writes() ? results.Serialize() : std::string();
+  if (!means_.stores_result || !transaction.has_writes()) co_return std::string();
+  const bool is_kept =
+      results.EncodedRowBytes() <= inputs.services.transactions.limits().result_bytes_max;
+  co_return is_kept ? results.Serialize() : std::string(txn::kResultNotKept);
 }
 
 txn::AsyncOr<v1::ClientResponse> Attempt::Answer(txn::RunOutcome outcome) {
   (void)statement_.memory().Hold(Reservation::Part::kTransaction, 0);
   if (outcome.duplicate) {
+    if (outcome.result == txn::kResultNotKept) {
+      co_return txn::ResultNotKeptResponse(outcome.commit_ts);
+    }
     v1::QueryRows rows;
     if (!ParseStoredRows(outcome.result, &rows)) {
       co_return absl::DataLossError("the stored result of the first attempt cannot be decoded");

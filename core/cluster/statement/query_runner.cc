@@ -34,7 +34,7 @@ Task<absl::Status> TakeParameters(Statement& statement, v1::QueryRequest* query,
   absl::StatusOr<cypher::DatumMap> parameters =
       cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
   if (steps != nullptr) inputs->request_bytes = query->ByteSizeLong();
-  if (inputs->request_bytes > kFingerprintBytesMax) query->clear_parameters();
+  if (steps == nullptr || inputs->request_bytes > kFingerprintBytesMax) query->clear_parameters();
   co_await statement.ToLoop();
   if (steps != nullptr) steps->Identify(*query);
   query->clear_parameters();

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/api/client_call.h"
 #include "core/cypher/api/datum_proto.h"
+#include "core/graph/proto_memory.h"
 
 namespace graphdb::cluster::statement {
 namespace {
@@ -17,8 +18,17 @@ namespace {
 constexpr Duration kSweepPeriod = Duration::Milliseconds(100);
 // A request is held decoded, as parameters, and again for each attempt.
 constexpr uint64_t kMemoryPerRequestByte = 8;
+// The parameters of a longer request are measured instead.
+constexpr uint64_t kPlainRequestBytesMax = 8u << 20;
 // Numbers start at a random point, so that an id from before a restart names no other statement.
 constexpr uint64_t kFirstNumberMax = 1'000'000'000;
+
+// The converted values take about as much as the decoded ones, but three times that if packed.
+uint64_t MemoryOfHugeRequest(const v1::QueryRequest& query) {
+  graph::ProtoSize size;
+  graph::AddSize(query.parameters(), &size);
+  return query.text().size() + 2 * size.bytes + 2 * sizeof(double) * size.values;
+}
 
 std::string Shortened(const std::string& text) {
   if (text.size() <= kShownTextBytesMax) return text;
@@ -69,7 +79,11 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   entry->started = env_.clock.Monotonic();
   if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
   ArmTimeout(entry, request);
-  entry->request_bytes = request.ByteSizeLong() * kMemoryPerRequestByte;
+  const uint64_t encoded_bytes = request.ByteSizeLong();
+  entry->is_huge = request.has_query() && encoded_bytes > kPlainRequestBytesMax;
+  entry->request_bytes = entry->is_huge
+                             ? std::max(encoded_bytes, MemoryOfHugeRequest(request.query()))
+                             : encoded_bytes * kMemoryPerRequestByte;
   entry->request = std::move(request);
   entry->run = std::move(run);
   entries_.emplace_hint(entries_.end(), entry->statement.number(), entry);
@@ -110,13 +124,16 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
       statement.memory().Hold(Reservation::Part::kRequest, entry->request_bytes);
   if (!held.ok()) {
     const uint64_t needed = entry->request_bytes + Reservation::kStepBytes;
-    if (needed <= budget_.LimitFor(needed)) return false;
-    const absl::Status refusal = budget_.Exceeded();
+    const bool fits = needed <= budget_.LimitFor(needed);
+    if (fits && !WaitsInVain(*entry)) return false;
+    const absl::Status refusal = fits ? held : budget_.Exceeded();
+    const v1::ErrorReason reason = absl::IsUnavailable(refusal) ? v1::UNAVAILABLE_SHARD : v1::LIMIT;
     Finish(entry,
-           ErrorResponse(refusal.code(), statement.may_commit() ? v1::OUTCOME_UNKNOWN : v1::LIMIT,
+           ErrorResponse(refusal.code(), statement.may_commit() ? v1::OUTCOME_UNKNOWN : reason,
                          std::string(refusal.message())));
     return true;
   }
+  entry->admitted = true;
   statement.SetPhase(Statement::Phase::kRunning);
   Spawn(entry->run(statement, std::move(entry->request)),
         [this, entry](v1::ClientResponse response) {
@@ -125,6 +142,15 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
           AdmitWaiting();
         });
   return true;
+}
+
+// Huge requests that wait for each other's memory would otherwise wait until their timeouts.
+bool Registry::WaitsInVain(const Entry& entry) const {
+  const auto will_free_memory = [](const auto& numbered) {
+    return numbered.second->is_huge && numbered.second->admitted;
+  };
+  return entry.is_huge && env_.clock.Monotonic() - entry.started >= MemoryQueue::kPatience &&
+         std::none_of(entries_.begin(), entries_.end(), will_free_memory);
 }
 
 // In order of arrival, up to the first request that does not fit.

@@ -60,6 +60,8 @@ class Registry {
     Statement statement;
     bool is_query = false;
     bool is_begin = false;
+    bool is_huge = false;  // its message may hold memory of the budget even while it waits
+    bool admitted = false;
     Instant started;
     env::TimerId timer = env::kNoTimer;
     uint32_t timeout_ms = 0;
@@ -75,6 +77,7 @@ class Registry {
   void ArmTimeout(const EntryRef& entry, const v1::ClientRequest& request);
   // Returns false if the request has to wait for memory.
   bool TryToAdmit(const EntryRef& entry);
+  bool WaitsInVain(const Entry& entry) const;
   void AdmitWaiting();
   void OnTimeout(const EntryRef& entry);
   void Finish(const EntryRef& entry, v1::ClientResponse response);

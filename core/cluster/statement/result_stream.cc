@@ -69,6 +69,12 @@ absl::Status ResultStream::Account() {
   return statement_.memory().Hold(Reservation::Part::kResults, buffered_ + unread_sum_.memory);
 }
 
+size_t ResultStream::EncodedRowBytes() const {
+  size_t bytes = 0;
+  for (const Piece& piece : pieces_) bytes += piece.size.encoded;
+  return bytes;
+}
+
 // Concatenated messages decode as their merger.
 std::string ResultStream::Serialize() const {
   std::string bytes;

@@ -42,6 +42,8 @@ class ResultStream final : public cypher::RowSink {
   v1::QueryRows& tail() { return pieces_.back().rows; }
   // The whole answer as one encoded v1::QueryRows. Requires !sent_any().
   std::string Serialize() const;
+  // A lower bound of its size.
+  size_t EncodedRowBytes() const;
 
   // Whether it holds enough rows to be worth sending before the statement has ended.
   bool full() const { return pieces_.size() > 1 && buffered_ >= tuning_.result_backlog_bytes; }

@@ -11,6 +11,15 @@ namespace {
 
 // A statement moves to a worker after a read that is too large to be answered on the loop.
 constexpr size_t kElementsPerStep = 16;
+constexpr size_t kHugeParameterBytes = 64u << 20;
+constexpr size_t kHoldersOfParameters = 3;
+
+// Each operator that holds a parameter counts it as its own, although they all share one copy.
+size_t AllowanceFor(const cypher::DatumMap& parameters) {
+  size_t bytes = 0;
+  for (const auto& [name, value] : parameters) bytes += value.MemoryBytes();
+  return bytes > kHugeParameterBytes ? kHoldersOfParameters * bytes : 0;
+}
 
 }  // namespace
 
@@ -29,7 +38,8 @@ cypher::ExecuteOptions StatementHost::BeginExecution() {
   notifications_ = Notifications();
   cypher::ExecuteOptions options;
   options.host = this;
-  options.limits.memory_bytes_max = statement_.options().statement_memory_bytes;
+  options.limits.memory_bytes_max =
+      statement_.options().statement_memory_bytes + AllowanceFor(inputs_->parameters);
   options.limits.batch_rows = tuning().batch_rows;
   options.limits.yield_rows = tuning().yield_rows;
   options.limits.task_rows = tuning().task_rows;

@@ -50,11 +50,15 @@ absl::StatusOr<Datum> Convert(const v1::Value& value, uint32_t depth_left) {
     case v1::Value::kBytesValue:
       return Datum::OfBytes(value.bytes_value());
     case v1::Value::kListValue: {
+      const v1::ListValue& list = value.list_value();
       DatumList items;
-      for (const v1::Value& item : value.list_value().items()) {
+      items.reserve(static_cast<size_t>(list.items_size()) +
+                    static_cast<size_t>(list.floats_size()));
+      for (const v1::Value& item : list.items()) {
         GRAPHDB_ASSIGN_OR_RETURN(Datum datum, Convert(item, depth_left - 1));
         items.push_back(std::move(datum));
       }
+      for (const double item : list.floats()) items.push_back(Datum::Float(item));
       return Datum::List(std::move(items));
     }
     case v1::Value::kMapValue: {

@@ -12,6 +12,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
 #include "core/storage/element_keys.h"
@@ -26,17 +27,19 @@ using storage::Tag;
 // The journal record and the counts of one client's commit.
 class CommitSummary {
  public:
-  CommitSummary(const DeriveContext& context, const v1::IndexState& state)
-      : state_(state),
-        lists_values_(context.journals_values && state.indexes_size() > 1),
+  CommitSummary(const DeriveContext& context, LoadedIndexes& indexes)
+      : indexes_(indexes),
+        state_(indexes.state()),
+        lists_values_(context.journals_values && (state_.by_label() || state_.indexes_size() > 1)),
         nodes_(context.reader, context.nodes),
         edges_(context.reader, nullptr) {
     const auto is_of_node_values = [](const v1::ShardIndex& index) {
       return index.entries() == v1::ShardIndex::VALUES && !index.relationships();
     };
     // Other indexes need to know whether a record covers them, even if it has no nodes.
-    if (lists_values_ && !absl::c_all_of(state.indexes(), is_of_node_values)) {
-      record_.mutable_values()->set_last_number(state.last_number());
+    if (lists_values_ &&
+        (state_.by_label() || !absl::c_all_of(state_.indexes(), is_of_node_values))) {
+      record_.mutable_values()->set_last_number(state_.last_number());
     }
   }
 
@@ -53,6 +56,9 @@ class CommitSummary {
     auto& ids = is_node ? *record_.mutable_nodes() : *record_.mutable_edge_nodes();
     if (ids.empty() || ids[ids.size() - 1] != id) ids.Add(id);
     if (!storage::IsElementKey(key)) return absl::OkStatus();
+    if (!is_node) {
+      GRAPHDB_RETURN_IF_ERROR(indexes_.LoadLabel(/*relationships=*/true, TypeOfEdge(key)));
+    }
     if (!is_node && FindIndexOfType(state_, TypeOfEdge(key)) != nullptr) {
       record_.add_relationships(std::string(PositionOfKey(key)));
     }
@@ -92,11 +98,13 @@ class CommitSummary {
                         CountMap* deltas) {
     if (lists_values_ && storage::TagOfKey(key) == Tag::kNode &&
         (step > 0 || !GRAPHDB_MUTANT("rule-X3.journals-old-values"))) {
+      GRAPHDB_RETURN_IF_ERROR(indexes_.LoadForElement(key, record));
       GRAPHDB_RETURN_IF_ERROR(AddIndexKeys(state_, record, record_.mutable_values()));
     }
     return CountElement(state_, key, record, step, deltas);
   }
 
+  LoadedIndexes& indexes_;
   const v1::IndexState& state_;
   const bool lists_values_;
   storage::NodeReader nodes_;
@@ -109,9 +117,11 @@ class CommitSummary {
 };
 
 // A range of versions is only ever deleted together with all the others of the shard.
-absl::Status FollowElement(const env::KvReader& reader, ShardId shard, const Indexes& indexes,
+absl::Status FollowElement(const env::KvReader& reader, ShardId shard, LoadedIndexes& loaded,
                            const Op& op, env::KvBatch* derived) {
+  const Indexes& indexes = loaded.state().indexes();
   if (op.kind == OpKind::kPut) {
+    GRAPHDB_RETURN_IF_ERROR(loaded.LoadForVersion(op.key, op.value));
     return ForEachEntry(shard, indexes, op.key, op.value,
                         [&](std::string entry, absl::string_view value) {
                           derived->Put(std::move(entry), std::string(value));
@@ -126,6 +136,7 @@ absl::Status FollowElement(const env::KvReader& reader, ShardId shard, const Ind
   }
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(op.key));
   if (!value.has_value() || GRAPHDB_MUTANT("rule-X1.removes-entries")) return absl::OkStatus();
+  GRAPHDB_RETURN_IF_ERROR(loaded.LoadForVersion(op.key, *value));
   return ForEachEntry(shard, indexes, op.key, *value, [&](std::string entry, absl::string_view) {
     derived->Delete(std::move(entry));
   });
@@ -137,12 +148,13 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
                             env::KvBatch* batch) {
   const auto& [reader, nodes, shard, origin, additions, journals_values] = context;
   env::KvBatch derived;
-  CommitSummary summary(context, *state);
+  LoadedIndexes loaded(reader, shard, *state);
+  CommitSummary summary(context, loaded);
   auto addition = additions.begin();
   bool has_versions = false;
   const bool indexes = origin != Origin::kCopy || !GRAPHDB_MUTANT("rule-X1.indexes-copies");
-  const bool follows_edges =
-      HasRelationshipIndex(*state) && !GRAPHDB_MUTANT("rule-X8.follows-relationships");
+  const bool follows_edges = (state->by_label() || HasRelationshipIndex(*state)) &&
+                             !GRAPHDB_MUTANT("rule-X8.follows-relationships");
   for (size_t i = 0; i < batch->ops().size(); ++i) {
     const Op& op = batch->ops()[i];
     const bool is_addition = addition != additions.end() && *addition == i;
@@ -151,7 +163,7 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
     if (tag != Tag::kNode && tag != Tag::kEdge) continue;
     has_versions = true;
     if (indexes && (tag == Tag::kNode || follows_edges)) {
-      GRAPHDB_RETURN_IF_ERROR(FollowElement(reader, shard, state->indexes(), op, &derived));
+      GRAPHDB_RETURN_IF_ERROR(FollowElement(reader, shard, loaded, op, &derived));
     }
     if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op, is_addition));
   }

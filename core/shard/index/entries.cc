@@ -129,6 +129,18 @@ std::vector<v1::ShardIndex> StoredIndexesOf(const v1::IndexDefinition& definitio
   }
 }
 
+v1::ShardIndex ShapeOf(const v1::ShardIndex& index) {
+  v1::ShardIndex shape;
+  shape.set_label(index.label());
+  *shape.mutable_properties() = index.properties();
+  shape.set_entries(index.entries());
+  shape.set_relationships(index.relationships());
+  *shape.mutable_more_labels() = index.more_labels();
+  shape.set_analyzer(index.analyzer());
+  shape.set_analyzer_version(index.analyzer_version());
+  return shape;
+}
+
 bool HaveSameEntries(const v1::ShardIndex& a, const v1::ShardIndex& b) {
   return a.label() == b.label() && absl::c_equal(a.properties(), b.properties()) &&
          a.entries() == b.entries() && a.relationships() == b.relationships() &&

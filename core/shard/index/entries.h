@@ -36,6 +36,8 @@ std::string PropertyPrefix(ShardId shard, uint32_t number);
 
 // What each shard stores for a definition, without numbers.
 std::vector<v1::ShardIndex> StoredIndexesOf(const v1::IndexDefinition& definition);
+// Only the fields that determine the entries.
+v1::ShardIndex ShapeOf(const v1::ShardIndex& index);
 bool HaveSameEntries(const v1::ShardIndex& a, const v1::ShardIndex& b);
 // Null unless the shard has built an index with the entries of `wanted`.
 const v1::ShardIndex* FindBuilt(const v1::IndexState& state, const v1::ShardIndex& wanted);

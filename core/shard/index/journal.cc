@@ -13,6 +13,7 @@
 #include "core/graph/index_key.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/entries.h"
+#include "core/shard/index/label_records.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/records.h"
@@ -222,9 +223,11 @@ absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) cons
   // The journal does not list the relationships of a type without an index.
   NodeFilters types;
   NodeFilters listed;
-  const auto is_unlisted = [this](const v1::NodeFilter& filter) {
+  LoadedIndexes loaded(reader_, shard_, state_.indexes());
+  GRAPHDB_RETURN_IF_ERROR(loaded.LoadForFilters(filters));
+  const auto is_unlisted = [&](const v1::NodeFilter& filter) {
     return filter.relationships() && FeaturesOf(state_).large_queries &&
-           FindIndexOfType(state_.indexes(), filter.label()) == nullptr;
+           FindIndexOfType(loaded.state(), filter.label()) == nullptr;
   };
   if (std::any_of(filters.begin(), filters.end(), is_unlisted)) {
     for (const v1::NodeFilter& filter : filters)
@@ -232,7 +235,7 @@ absl::StatusOr<Finding> ChangeFinder::InFilters(const NodeFilters& filters) cons
   }
   size_t tested = 0;
   const auto matches = [&](const v1::JournalRecord& record) -> absl::StatusOr<bool> {
-    const auto keys = KeysToTest(record, state_.indexes(), types.empty() ? filters : listed);
+    const auto keys = KeysToTest(record, loaded.state(), types.empty() ? filters : listed);
     tested += static_cast<size_t>(types.size()) * record.edge_nodes().size();
     if (!keys.has_value() || (tested += keys->size()) > kValidatedNodesMax) return true;
     for (const std::string& key : *keys) {

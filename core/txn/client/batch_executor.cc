@@ -442,6 +442,21 @@ v1::ErrorInfo ToErrorInfo(const absl::Status& status) {
   return info;
 }
 
+// No client repeats a request after this reason, and none takes it for a request without effect.
+v1::ClientResponse ResultNotKeptResponse(Timestamp commit_ts) {
+  v1::ClientResponse response;
+  response.set_last(true);
+  response.set_commit_timestamp(commit_ts.value());
+  v1::ErrorInfo* const error = response.mutable_error();
+  error->set_code(static_cast<int32_t>(absl::StatusCode::kFailedPrecondition));
+  error->set_reason(v1::PARTIALLY_APPLIED);
+  error->set_error_type("ResultNotKept");
+  error->set_message(
+      "the write has been committed in full, but its answer was lost and was too large to be kept "
+      "(txn.result_bytes_max); do not run it again, and read the data instead");
+  return response;
+}
+
 bool OnlyReads(const v1::BatchRequest& batch) {
   return std::none_of(batch.ops().begin(), batch.ops().end(), Writes);
 }
@@ -475,6 +490,7 @@ Task<v1::ClientResponse> ExecuteBatch(TransactionManager& manager, v1::ClientReq
     *response.mutable_error() = ToErrorInfo(outcome.status());
     co_return response;
   }
+  if (outcome->result == kResultNotKept) co_return ResultNotKeptResponse(outcome->commit_ts);
   response.set_commit_timestamp(outcome->commit_ts.value());
   // Unless another attempt has committed, whose results are in the dedupe record.
   if (outcome->result == attempted.bytes) {

@@ -40,5 +40,7 @@ Task<v1::ClientResponse> ExecuteBatchStep(GraphTransaction& transaction,
 
 // The error a client sees for a status of this package.
 v1::ErrorInfo ToErrorInfo(const absl::Status& status);
+// The last response to a retry that has found kResultNotKept.
+v1::ClientResponse ResultNotKeptResponse(Timestamp commit_ts);
 
 }  // namespace graphdb::txn

@@ -57,11 +57,13 @@ AsyncOr<uint64_t> ChosenIds::DrawNodeId(const graph::Node& node) {
   IdAllocator& ids = view_.manager.ids();
   const shard::ShardMap& map = view_.client().map();
   if (map.shards().size() == 1) return ids.Next();
-  for (const v1::KeySet& set : keys_.schema().key_sets()) {
-    if (set.retired()) continue;
-    const std::optional<std::string> value = ConstrainedValue(set, node);
-    if (!value.has_value()) continue;
-    return ids.NextOn(map.ShardOf(storage::SlotOfKey(shard::UniqueKeyOf(*value, 0))));
+  for (const v1::Schema* const part : keys_.constraints().PartsFor(node.labels)) {
+    for (const v1::KeySet& set : part->key_sets()) {
+      if (set.retired()) continue;
+      const std::optional<std::string> value = ConstrainedValue(set, node);
+      if (!value.has_value()) continue;
+      return ids.NextOn(map.ShardOf(storage::SlotOfKey(shard::UniqueKeyOf(*value, 0))));
+    }
   }
   std::vector<ShardId> updated;
   const WriteBuffer::Entries& written = view_.writes.entries();

@@ -41,9 +41,37 @@ Task<absl::Status> AddStoredImages(TransactionView& view, const StoredChanges& s
   co_return absl::OkStatus();
 }
 
+// The parts of the schema that concern the changes, each once.
+ConstraintTable::Parts PartsOfChanges(const ConstraintTable& table,
+                                      const std::vector<ElementChange>& changes) {
+  std::set<std::string> labels;
+  for (const ElementChange& change : changes) {
+    if (!table.schema().has_large()) break;
+    for (const std::optional<graph::Node>* const image : {&change.before, &change.after}) {
+      if (image->has_value()) labels.insert((*image)->labels.begin(), (*image)->labels.end());
+    }
+  }
+  return table.PartsFor({labels.begin(), labels.end()});
+}
+
+bool HasConstrainedValue(const ConstraintTable& table, bool relationship,
+                         const std::optional<graph::Node>& element) {
+  return element.has_value() &&
+         absl::c_any_of(table.PartsFor(element->labels), [&](const v1::Schema* part) {
+           return HasUniqueValue(*part, relationship, element);
+         });
+}
+
+// A set stays among them even if the transaction later learns that it is void.
+void AddReliedSets(const UniqueKeys& keys, const v1::Schema& part, std::set<uint64_t>* relied_on) {
+  for (const v1::KeySet& set : part.key_sets()) {
+    if (keys.ReliesOn(set)) relied_on->insert(set.generation());
+  }
+}
+
 // Takes the next written elements out of `rest`. It leaves out those that no constraint concerns,
 // as far as it can tell without a read.
-AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1::Schema& schema,
+AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const ConstraintTable& table,
                                                 storage::KeyRange* rest) {
   std::vector<ElementChange> changes;
   StoredChanges stored;
@@ -57,10 +85,12 @@ AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1:
     GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
     const bool is_edge = shard::IsEdgeKey(key);
     if (change.after.has_value() && !GRAPHDB_MUTANT("rule-X5.checks-properties")) {
-      GRAPHDB_CO_RETURN_IF_ERROR(CheckProperties(schema, is_edge, *change.after));
+      for (const v1::Schema* const part : table.PartsFor(change.after->labels)) {
+        GRAPHDB_CO_RETURN_IF_ERROR(CheckProperties(*part, is_edge, *change.after));
+      }
     }
-    const bool has_keys = !is_edge && !schema.key_sets().empty();
-    if (!has_keys && !HasUniqueValue(schema, is_edge, change.after)) continue;
+    const bool has_keys = !is_edge && !table.schema().key_sets().empty();
+    if (!has_keys && !HasConstrainedValue(table, is_edge, change.after)) continue;
     if (!buffered.create) stored.emplace_back(changes.size(), &key);
     changes.push_back(std::move(change));
   }
@@ -71,8 +101,9 @@ AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const v1:
 
 // The elements with a unique value among the writes [begin, end) of the step. The earlier image is
 // the one from before the step.
-AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view, const v1::Schema& schema,
-                                                  bool relationships, size_t begin, size_t end) {
+AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view,
+                                                  const ConstraintTable& table, bool relationships,
+                                                  size_t begin, size_t end) {
   std::vector<ElementChange> changes;
   StoredChanges stored;
   for (size_t i = begin; i < end; ++i) {
@@ -81,7 +112,7 @@ AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view, const v
     if (!storage::IsElementKey(key) || shard::IsEdgeKey(key) != relationships) continue;
     ElementChange change{shard::IdAt(key), {}, {}};
     GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
-    if (!HasUniqueValue(schema, relationships, change.after)) continue;
+    if (!HasConstrainedValue(table, relationships, change.after)) continue;
     if (earlier.has_value()) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(change.before, ElementOf(key, earlier->record()));
     } else if (!buffered.create) {
@@ -93,10 +124,17 @@ AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view, const v
   co_return changes;
 }
 
-Task<absl::Status> CheckChanges(GraphTransaction& transaction, UniqueKeys& keys, bool relationships,
-                                const std::vector<ElementChange>& changes,
+struct Changes {
+  bool relationships;
+  std::vector<ElementChange> elements;
+};
+
+// `schema` is a part of the table.
+Task<absl::Status> CheckChanges(GraphTransaction& transaction, UniqueKeys& keys,
+                                const v1::Schema& schema, const Changes& written,
                                 const std::set<uint64_t>& relied_on) {
-  const v1::Schema& schema = keys.schema();
+  const bool relationships = written.relationships;
+  const std::vector<ElementChange>& changes = written.elements;
   for (const v1::SchemaIndex& index : schema.indexes()) {
     if (!EnforcesUniqueness(index, relationships) || GRAPHDB_MUTANT("rule-X5.checks-writes"))
       continue;
@@ -125,28 +163,31 @@ Task<absl::Status> CheckConstraints(GraphTransaction& transaction, TransactionVi
     co_return SchemaHasChanged();
   }
   std::set<uint64_t> relied_on;
-  for (const v1::KeySet& set : schema.key_sets()) {
-    if (keys.ReliesOn(set)) relied_on.insert(set.generation());
-  }
+  const ConstraintTable& table = keys.constraints();
+  AddReliedSets(keys, table.PartOf(""), &relied_on);
   for (const bool relationships : kEntities) {
-    const auto applies = [relationships](const v1::SchemaIndex& index) {
-      return IsEnforced(index) && index.definition().relationships() == relationships;
-    };
     const bool has_keys = !relationships && !schema.key_sets().empty();
-    if (!has_keys && absl::c_none_of(schema.indexes(), applies)) continue;
+    if (!has_keys && !table.HasConstraints(relationships)) continue;
     if (relationships && GRAPHDB_MUTANT("rule-X5.checks-relationships")) continue;
     storage::KeyRange rest = shard::AllKeysOf(shard::TagOfElements(relationships));
     for (bool open = view.writes.HasAnyIn(rest); open; open = rest.begin < rest.end) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const auto changes, co_await NextChanges(view, schema, &rest));
-      GRAPHDB_CO_RETURN_IF_ERROR(
-          co_await CheckChanges(transaction, keys, relationships, changes, relied_on));
+      Changes changes{relationships, {}};
+      GRAPHDB_CO_ASSIGN_OR_RETURN(changes.elements, co_await NextChanges(view, table, &rest));
+      for (const v1::Schema* const part : PartsOfChanges(table, changes.elements)) {
+        AddReliedSets(keys, *part, &relied_on);
+        GRAPHDB_CO_RETURN_IF_ERROR(
+            co_await CheckChanges(transaction, keys, *part, changes, relied_on));
+      }
       if (rest.begin < rest.end) co_await view.pacer.Yield();
     }
   }
   // A key that it has read and then blanked is no longer validated as a read.
   for (auto key = view.reads.keys().rbegin(); key != view.reads.keys().rend(); ++key) {
     if (!storage::IsUniqueKey(*key)) break;
-    if (!relied_on.contains(shard::GenerationOfKey(*key))) co_return SchemaHasChanged();
+    const uint64_t generation = shard::GenerationOfKey(*key);
+    if (relied_on.contains(generation)) continue;
+    const v1::KeySet* const set = table.SetOf(generation);
+    if (set == nullptr || !keys.ReliesOn(*set)) co_return SchemaHasChanged();
   }
   // The schema and the results of searches may change before the commit arrives.
   if ((view.reads.searches().started() || keys.has_written()) &&
@@ -161,19 +202,21 @@ Task<absl::Status> CheckUniquenessOfStep(GraphTransaction& transaction, Transact
   const size_t written = view.writes.step().replaced.size();
   if (written == 0) co_return absl::OkStatus();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.LoadSchema());
-  const v1::Schema& schema = keys.schema();
-  if (schema.indexes().empty()) co_return absl::OkStatus();
+  const ConstraintTable& table = keys.constraints();
+  if (!table.HasConstraints(false) && !table.HasConstraints(true)) co_return absl::OkStatus();
   for (size_t begin = 0, end = 0; begin < written; begin = end) {
     if (begin > 0) co_await view.pacer.Yield();
     end = std::min(written, begin + kNodesPerCheck());
     for (const bool relationships : kEntities) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const auto changes,
-                                  co_await ChangesOfStep(view, schema, relationships, begin, end));
+                                  co_await ChangesOfStep(view, table, relationships, begin, end));
       if (changes.empty()) continue;
-      for (const v1::SchemaIndex& index : schema.indexes()) {
-        if (!EnforcesUniqueness(index, relationships)) continue;
-        GRAPHDB_CO_RETURN_IF_ERROR(
-            co_await CheckBySearch(transaction, index.definition(), changes));
+      for (const v1::Schema* const part : PartsOfChanges(table, changes)) {
+        for (const v1::SchemaIndex& index : part->indexes()) {
+          if (!EnforcesUniqueness(index, relationships)) continue;
+          GRAPHDB_CO_RETURN_IF_ERROR(
+              co_await CheckBySearch(transaction, index.definition(), changes));
+        }
       }
     }
   }

@@ -54,7 +54,8 @@ AsyncOr<bool> AddHolders(const KeyLookup& lookup, uint64_t generation, const Ele
 AsyncOr<std::optional<uint64_t>> KeyLookup::KeySetFor(const ElementSearch& search) const {
   if (search.values == nullptr || search.ordered || search.relationships) co_return std::nullopt;
   if (!keys.has_schema()) GRAPHDB_CO_RETURN_IF_ERROR(co_await keys.LoadSchema());
-  const v1::KeySet* const set = FindKeySet(keys.schema(), search.label, search.properties);
+  const v1::KeySet* const set =
+      FindKeySet(keys.constraints().PartOf(search.label), search.label, search.properties);
   if (set == nullptr || !keys.ReliesOn(*set)) co_return std::nullopt;
   co_return set->generation();
 }

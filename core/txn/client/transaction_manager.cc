@@ -12,6 +12,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/txn/client/conflict_queue.h"
+#include "core/txn/client/constraint_table.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "core/txn/client/interactive_transaction.h"
 #include "core/txn/client/moved.h"
@@ -37,6 +38,18 @@ uint64_t DrawSession(Random* random) {
   uint64_t session = 0;
   while (session == 0) session = random->Next();
   return session;
+}
+
+bool IsKept(const std::string& result, const TransactionLimits& limits) {
+  return result.size() <= limits.result_bytes_max && result != kResultNotKept;
+}
+
+// A node of an earlier release could not explain kResultNotKept to a retry.
+absl::Status ResultTooLarge(const TransactionLimits& limits) {
+  return absl::ResourceExhaustedError(
+      absl::StrCat("limit txn.result_bytes_max (", limits.result_bytes_max,
+                   ") is exceeded by the results of a request that writes; larger results need "
+                   "cluster version 11"));
 }
 
 }  // namespace
@@ -85,6 +98,7 @@ struct TransactionManager::Running {
   std::vector<std::weak_ptr<const std::pair<uint64_t, Instant>>> kept;  // likewise, of KeepJournals
   Instant kept_alive;
   Duration commit_time;
+  std::shared_ptr<const ConstraintTable> constraints;
 };
 
 TransactionManager::~TransactionManager() = default;
@@ -101,6 +115,15 @@ TransactionManager::TransactionManager(ShardClient& client, Random random, Trans
 
 TransactionManager::Usage TransactionManager::usage() const {
   return {running_->transactions, running_->writers.size(), running_->queue.turns()};
+}
+
+std::shared_ptr<const ConstraintTable> TransactionManager::ConstraintsOf(
+    std::shared_ptr<const v1::Schema> schema) {
+  std::shared_ptr<const ConstraintTable>& known = running_->constraints;
+  if (known == nullptr || &known->schema() != schema.get()) {
+    known = std::make_shared<const ConstraintTable>(std::move(schema));
+  }
+  return known;
 }
 
 std::shared_ptr<const void> TransactionManager::KeepJournals(Timestamp ts) {
@@ -407,10 +430,8 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   absl::Status status = result.status();
   if (status.ok() && txn.has_writes()) {
     attempts->key = txn.first_written_key();
-    if (result->size() > limits_.result_bytes_max) {
-      status = absl::ResourceExhaustedError(
-          absl::StrCat("limit txn.result_bytes_max (", limits_.result_bytes_max,
-                       ") is exceeded by the results of a request that writes"));
+    if (!IsKept(*result, limits_) && !client_.features().large_results) {
+      status = ResultTooLarge(limits_);
     } else if (attempts->queues && !attempts->turn.has_value() &&
                attempts->reservation == nullptr && running_->queue.Taken(attempts->key)) {
       status = absl::AbortedError("conflict: earlier requests are waiting to write the same key");
@@ -420,7 +441,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   }
   RunOutcome outcome;
   if (status.ok()) {
-    txn.SetResult(*result);
+    txn.SetResult(IsKept(*result, limits_) ? *result : std::string(kResultNotKept));
     if (txn.has_writes()) co_await MakeWayForWrite();
     const Instant begun = client_.Now();
     const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();

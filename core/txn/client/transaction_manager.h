@@ -27,6 +27,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/txn/client/contention.h"
@@ -38,6 +39,7 @@
 
 namespace graphdb::txn {
 
+class ConstraintTable;
 class DistributedTransaction;
 class InteractiveTransaction;
 
@@ -48,7 +50,7 @@ struct TransactionLimits {
   size_t write_bytes_max = 256u << 20;  // txn.write_bytes_max
   size_t read_keys_max = 3'000'000;     // txn.read_keys_max
   size_t read_ranges_max = 3'000'000;   // txn.read_ranges_max
-  size_t result_bytes_max = 1u << 20;   // txn.result_bytes_max: kept for retries
+  size_t result_bytes_max = 1u << 20;   // txn.result_bytes_max: what is kept for retries
   // txn.commit_bytes_max: what one log entry reads and writes, and the result.
   // It is one proposal with its frame; core/cluster checks that Raft takes it.
   size_t commit_bytes_max = (8u << 20) - (64u << 10);
@@ -101,6 +103,9 @@ struct RunRequest {
   bool checks_steps = false;   // for RunInteractive: a step that violates uniqueness fails
 };
 
+// Stored in place of a result that is too large. No protobuf message has this encoding.
+inline constexpr absl::string_view kResultNotKept = "\xff";
+
 struct RunOutcome {
   Timestamp commit_ts;     // of a body that wrote nothing: its start_ts
   std::string result;      // what the body returned in the run that committed
@@ -109,8 +114,9 @@ struct RunOutcome {
 
 class TransactionManager {
  public:
-  // Returns what a retry of the request shall be told; empty is fine. A body
-  // that has written and returns more than txn.result_bytes_max is refused.
+  // Returns what a retry of the request shall be told; empty is fine. If a body that has written
+  // returns more than txn.result_bytes_max, a retry is told kResultNotKept. Below cluster version
+  // 11 such a request is refused.
   using Body = std::function<Task<absl::StatusOr<std::string>>(GraphTransaction& txn)>;
 
   TransactionManager(ShardClient& client, Random random, TransactionLimits limits = {},
@@ -148,6 +154,8 @@ class TransactionManager {
   IdAllocator& ids() { return ids_; }
   // The generations of unique keys for which a shard has answered with a blank (rule X7).
   std::set<uint64_t>& void_key_sets() { return void_key_sets_; }
+  // It keeps the table of the last schema.
+  std::shared_ptr<const ConstraintTable> ConstraintsOf(std::shared_ptr<const v1::Schema> schema);
   const ContentionStats& contention() const { return contention_; }
   ContentionStats& contention() { return contention_; }
   ContentionHistory& history() { return history_; }

@@ -30,7 +30,7 @@ absl::Status SchemaHasChanged() {
 Task<absl::Status> UniqueKeys::LoadSchema() {
   absl::StatusOr<std::shared_ptr<const v1::Schema>> schema = co_await view_.client().Schema();
   if (!schema.ok()) co_return absl::UnavailableError(schema.status().message());
-  schema_ = *std::move(schema);
+  constraints_ = view_.manager.ConstraintsOf(*std::move(schema));
   co_return absl::OkStatus();
 }
 
@@ -86,7 +86,7 @@ absl::Status UniqueKeys::Claim(const v1::KeySet& set, std::string key, const gra
   const std::optional<ElementId> rival =
       written ? shard::DecodeHolder(own->value.value_or("")) : std::nullopt;
   if (relies && rival.has_value() && !GRAPHDB_MUTANT("rule-X7.own-duplicates")) {
-    return ViolationOf(*schema_, set, *rival, node);
+    return ViolationOf(schema(), set, *rival, node);
   }
   if (written && own->value == "") return relies ? SchemaHasChanged() : absl::OkStatus();
   if (relies && !written) claims_.Insert(key, node.id);
@@ -129,7 +129,7 @@ Task<absl::Status> UniqueKeys::Maintain(const v1::KeySet& set, bool relies,
 
 std::string UniqueKeys::DescribeKey(const std::string& key) const {
   if (!shard::CheckKey(key).ok() || !storage::IsUniqueKey(key)) return "";
-  for (const v1::KeySet& set : schema_->key_sets()) {
+  for (const v1::KeySet& set : schema().key_sets()) {
     if (set.generation() != shard::GenerationOfKey(key)) continue;
     return absl::StrCat(" of :", set.label(), " (`", absl::StrJoin(set.properties(), "`, `"), "`)");
   }
@@ -165,13 +165,13 @@ Task<absl::Status> UniqueKeys::DescribeHolder(std::string key, ElementId claiman
   if (!read.ok()) co_return absl::AbortedError(read.message());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::optional<graph::Node> node,
                               ElementOf(holder_key, found.Find(holder_key)));
-  for (const v1::KeySet& set : schema_->key_sets()) {
+  for (const v1::KeySet& set : schema().key_sets()) {
     if (set.generation() != shard::GenerationOfKey(key)) continue;
     if (!node.has_value() || !ConstrainedValue(set, *node).has_value()) break;
     GRAPHDB_COVER("txn.unique_key_taken");
     graph::Node duplicate = *node;
     duplicate.id = claimant;
-    co_return ViolationOf(*schema_, set, holder, duplicate);
+    co_return ViolationOf(schema(), set, holder, duplicate);
   }
   co_return absl::DataLossError(
       "a unique key names a node that lacks its value; drop the constraint and create it again");

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/txn/client/constraint_table.h"
 #include "core/txn/client/transaction_view.h"
 #include "core/txn/client/uniqueness.h"
 
@@ -20,9 +21,10 @@ class UniqueKeys {
 
   // Takes the newest schema that the node knows, which is at least as new as the snapshot.
   Task<absl::Status> LoadSchema();
-  void ForgetSchema() { schema_ = nullptr; }
-  bool has_schema() const { return schema_ != nullptr; }
-  const v1::Schema& schema() const { return *schema_; }
+  void ForgetSchema() { constraints_ = nullptr; }
+  bool has_schema() const { return constraints_ != nullptr; }
+  const v1::Schema& schema() const { return constraints_->schema(); }
+  const ConstraintTable& constraints() const { return *constraints_; }
   // Whether a missing key of the set proves that no node has the value.
   bool ReliesOn(const v1::KeySet& set) const;
 
@@ -48,7 +50,7 @@ class UniqueKeys {
   Task<absl::Status> DescribeHolder(std::string key, ElementId claimant, ElementId holder);
 
   TransactionView& view_;
-  std::shared_ptr<const v1::Schema> schema_;
+  std::shared_ptr<const ConstraintTable> constraints_;
   std::vector<std::string> written_;
   LookupMap<std::string, ElementId> claims_;  // those of them that must be free, and their nodes
 };

@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/follow.h"
 
 namespace graphdb::txn {
 namespace {

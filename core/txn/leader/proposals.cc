@@ -7,6 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/shard/control_reply.h"
 #include "core/shard/imported_keys.h"
+#include "core/shard/large_schema.h"
 #include "core/shard/records.h"
 #include "core/shard/retry_records.h"
 #include "core/shard/session_marks.h"
@@ -102,6 +103,11 @@ void Proposals::ReplyControl(uint64_t id, const shard::ApplyResult& result) {
       shard::ReadControlReply(replica_.options().shard, replica_.engine());
   if (!reply.ok())
     return outbox_.Reply(id, v1::SHARD_INVALID, std::string(reply.status().message()));
+  if (result.reports_definitions && reply->schema().partial()) {
+    const absl::Status loaded = shard::LoadAllDefinitions(
+        replica_.engine(), replica_.options().shard, reply->mutable_schema());
+    if (!loaded.ok()) return outbox_.Reply(id, v1::SHARD_INVALID, std::string(loaded.message()));
+  }
   if (result.list_retries.has_value()) {
     const absl::Status listed = shard::ListRetryRecords(replica_.options().shard, replica_.engine(),
                                                         *result.list_retries, &*reply);
