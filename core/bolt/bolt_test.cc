@@ -22,7 +22,7 @@ TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
   EXPECT_TRUE(Decode(nested(kNestingMax - 1)).ok());
   EXPECT_THAT(Decode(nested(1'000'000)).status().ToString(), HasSubstr("bolt.nesting_max"));
   const std::string many = Hex("b110d600400000") + std::string(4u << 20, '\1');
-  EXPECT_THAT(Decode(many).status().ToString(), HasSubstr("bolt.values_max"));
+  EXPECT_THAT(Decode(many, 1000).status().ToString(), HasSubstr("bolt.values_max"));
 }
 
 TEST(PackStreamTest, Bolt44CountsTheSecondsOfADateTimeInItsOwnZone) {

@@ -6,8 +6,8 @@
 
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <optional>
-#include <utility>
 
 #include "proto/client.pb.h"
 
@@ -15,24 +15,18 @@ namespace graphdb::bolt {
 
 class Call {
  public:
-  // bolt.buffered_bytes_max: of the results of a transaction that the driver has left unread.
-  static constexpr size_t kBufferedBytesMax = 64u << 20;
+  // The sum over the calls of a session that run ahead.
+  struct Unread {
+    size_t bytes = 0;  // as in bytes()
+    size_t memory_bytes = 0;
+  };
 
-  void Add(v1::ClientResponse response) {
-    if (!first_.has_value()) {
-      first_.emplace().set_transaction_id(response.transaction_id());
-      first_->set_statement_kind(response.statement_kind());
-      *first_->mutable_rows()->mutable_columns() = response.rows().columns();
-    }
-    if (response.rows().rows_size() > 0) {
-      had_rows_ = true;
-      Piece& piece = pieces_.emplace_back();
-      piece.bytes = response.last() ? 0 : response.ByteSizeLong();
-      piece.rows.Swap(response.mutable_rows()->mutable_rows());
-      bytes_ += piece.bytes;
-    }
-    if (response.last()) last_ = std::move(response);
-  }
+  Call() = default;
+  Call(const Call&) = delete;
+  Call& operator=(const Call&) = delete;
+  ~Call() { ForgetUnread(); }
+
+  void Add(v1::ClientResponse response);
 
   // The columns and the statement's kind, or the transaction's id; unset before the first response.
   const std::optional<v1::ClientResponse>& first() const { return first_; }
@@ -49,23 +43,22 @@ class Call {
   bool had_rows() const { return had_rows_; }
   bool has_row() const { return !pieces_.empty(); }
   const v1::Row& row() const { return pieces_.front().rows[next_row_]; }
-  void PopRow() {
-    if (++next_row_ < pieces_.front().rows.size()) return;
-    bytes_ -= pieces_.front().bytes;
-    pieces_.pop_front();
-    next_row_ = 0;
-  }
+  void PopRow();
 
   size_t bytes() const { return bytes_; }
-  // Lets the statement run to its end although nobody takes its rows.
-  void RunAhead() { runs_ahead_ = true; }
-  size_t backlog() const { return runs_ahead_ ? 0 : bytes_; }
+  // Lets the statement run to its end although nobody takes its rows, which count in `unread`.
+  void RunAhead(std::shared_ptr<Unread> unread);
+  void ForgetUnread();
+  size_t backlog() const { return unread_ != nullptr ? 0 : bytes_; }
 
  private:
   struct Piece {
     google::protobuf::RepeatedPtrField<v1::Row> rows;
     size_t bytes = 0;
+    size_t memory_bytes = 0;  // measured only while the call runs ahead
   };
+
+  void CountUnread(Piece& piece);
 
   std::optional<v1::ClientResponse> first_;
   std::optional<v1::ClientResponse> last_;
@@ -73,7 +66,7 @@ class Call {
   int next_row_ = 0;
   size_t bytes_ = 0;
   bool had_rows_ = false;
-  bool runs_ahead_ = false;
+  std::shared_ptr<Unread> unread_;  // set while it runs ahead
 };
 
 }  // namespace graphdb::bolt

@@ -64,6 +64,7 @@ constexpr TypeRow kByType[] = {
     {"ExternalResourceFailed", "", {"ClientError.Statement.ExternalResourceFailed", {"22000"}}},
     {"SemanticError", "NotOnSystemDatabase", {kSemantic.name, {"42N17"}}},
     {"MemoryInUse", "", {"TransientError.General.MemoryPoolOutOfMemoryError", {"51N72"}}},
+    {"ResultNotKept", "", {"DatabaseError.Statement.ExecutionFailed", {"50N07"}}},
     {"NotSupported", "", {kSemantic.name, {"42NG0"}}},
     {"ConstraintVerificationFailed", "", {kViolation.name, {"G1001"}}},
 

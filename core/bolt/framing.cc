@@ -23,11 +23,16 @@ void AppendChunked(absl::string_view message, std::string* out) {
   out->append(2, '\0');
 }
 
+void Dechunker::Discard(absl::Status why) {
+  refusal_ = std::move(why);
+  std::string().swap(message_);
+}
+
 absl::StatusOr<std::optional<std::string>> Dechunker::Take(absl::string_view* input) {
   while (!input->empty()) {
     if (chunk_left_ > 0) {
       const size_t size = std::min(chunk_left_, input->size());
-      if (message_bytes_ <= kMessageBytesMax) message_.append(input->data(), size);
+      if (!discards()) message_.append(input->data(), size);
       input->remove_prefix(size);
       chunk_left_ -= size;
       continue;
@@ -42,6 +47,8 @@ absl::StatusOr<std::optional<std::string>> Dechunker::Take(absl::string_view* in
     // An empty chunk between two messages only keeps the connection alive.
     if (chunk_left_ > 0 || message_bytes_ == 0) continue;
     const size_t bytes = std::exchange(message_bytes_, 0);
+    const absl::Status refusal = std::exchange(refusal_, {});
+    if (bytes <= kMessageBytesMax && !refusal.ok()) return refusal;
     if (bytes <= kMessageBytesMax) return std::optional(std::exchange(message_, {}));
     return absl::ResourceExhaustedError(
         absl::StrCat("bolt.message_bytes_max: the message has ", bytes, " bytes, and the limit is ",

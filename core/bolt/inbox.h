@@ -6,18 +6,22 @@
 //   1. Each message leaves as one Received, in order.
 //   2. Before a login, messages leave one at a time, so that the outcome of the login decides
 //      which limits apply to the messages that the client has sent behind it.
+//   3. A large message is kept only as far as the pool has granted its memory.
 //
 // Not synchronised.
 #pragma once
 
 #include <cstddef>
 #include <deque>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/bolt/framing.h"
+#include "core/bolt/memory.h"
 #include "core/bolt/session.h"
 
 namespace graphdb::bolt {
@@ -34,6 +38,10 @@ class Inbox {
     bool logged_in = false;
   };
 
+  // `pool` may be null.
+  explicit Inbox(std::shared_ptr<MemoryPool> pool = nullptr)
+      : pool_(std::move(pool)), partial_memory_(pool_) {}
+
   void Add(absl::string_view bytes);
   // Returns the messages for which the session has room. After a fatal one, all input is dropped.
   std::vector<Received> Take(SessionState session);
@@ -46,12 +54,18 @@ class Inbox {
   bool refused() const { return refused_; }
 
  private:
-  using RawMessage = absl::StatusOr<std::string>;
+  struct RawMessage {
+    absl::StatusOr<std::string> bytes;
+    MemoryHold memory;
+  };
 
+  absl::Status HoldPartialMessage(size_t bytes);
   RawMessage Pop();
   bool ExceedsLoginLimit() const;
 
+  std::shared_ptr<MemoryPool> pool_;
   Dechunker dechunker_;
+  MemoryHold partial_memory_;  // of the message in dechunker_
   std::deque<RawMessage> messages_;
   size_t bytes_ = 0;   // of messages_
   size_t resets_ = 0;  // in messages_

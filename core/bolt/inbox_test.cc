@@ -78,14 +78,18 @@ TEST(InboxTest, ReadingAheadIsBounded) {
 
 TEST(InboxTest, TheOutcomeOfALoginDecidesTheLimitsOfTheNextMessage) {
   Inbox inbox;
-  inbox.Add(MessageOfSize(Inbox::kLoginBytesMax) + MessageOfSize(Inbox::kLoginBytesMax + 1) +
-            ResetMessage());
+  const std::string input = MessageOfSize(Inbox::kLoginBytesMax) +
+                            MessageOfSize(Inbox::kLoginBytesMax + 1) + ResetMessage();
+  inbox.Add(input);
   const std::vector<Received> login = inbox.Take(kNew);
   ASSERT_EQ(login.size(), 1u);
   EXPECT_TRUE(login[0].message.ok());
   EXPECT_THAT(inbox.Take(kLoggingIn), IsEmpty());
   EXPECT_TRUE(inbox.IsFull(kLoggingIn));
-  EXPECT_TRUE(Inbox(inbox).Take(kIdle).at(0).message.ok());
+  Inbox accepted;
+  accepted.Add(input);
+  ASSERT_EQ(accepted.Take(kNew).size(), 1u);
+  EXPECT_TRUE(accepted.Take(kIdle).at(0).message.ok());
   const std::vector<Received> refused = inbox.Take(kNew);
   ASSERT_EQ(refused.size(), 1u);
   EXPECT_TRUE(refused[0].fatal);

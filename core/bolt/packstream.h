@@ -12,12 +12,13 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/bolt/memory.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::bolt {
 
-inline constexpr int kNestingMax = 100;          // bolt.nesting_max
-inline constexpr size_t kValuesMax = 2'000'000;  // bolt.values_max: of one message
+inline constexpr int kNestingMax = 100;           // bolt.nesting_max
+inline constexpr size_t kValuesMax = 64'000'000;  // bolt.values_max: of one message
 
 struct Message {
   uint8_t tag = 0;
@@ -25,7 +26,10 @@ struct Message {
 };
 
 // kInvalidArgument names what is malformed or cannot be a parameter, kResourceExhausted a limit.
-absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max = kValuesMax);
+// `memory` may be null. For a large message it grows to cover the bytes and the result, and its
+// errors are returned.
+absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max = kValuesMax,
+                               MemoryHold* memory = nullptr);
 
 // The value of a key of a dictionary; null if there is none.
 const v1::Value& Entry(const v1::Value& map, absl::string_view key);

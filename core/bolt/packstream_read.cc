@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/base/utf8.h"
 #include "core/bolt/packstream.h"
 #include "core/graph/calendar.h"
 #include "core/graph/duration.h"
 #include "core/graph/proto_convert.h"
+#include "core/graph/proto_memory.h"
 #include "core/graph/temporal_math.h"
 #include "core/graph/time_zone.h"
 
@@ -31,6 +33,12 @@ using graph::kNanosPerSecond;
 using graph::Temporal;
 using Kind = graph::TemporalKind;
 using Fields = std::vector<v1::Value>;
+
+constexpr size_t kFloatBytes = 9;  // with the marker
+// Lists are packed only after this many floats. The request then exceeds 8 MiB, so that a node of
+// an earlier release, to which the write proxy may send it, rejects it instead of misreading it.
+constexpr size_t kPlainFloats = 800'000;
+constexpr size_t kHoldStepBytes = 1u << 20;
 
 absl::Status Malformed(absl::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat("malformed message: ", what));
@@ -112,7 +120,12 @@ absl::Status ToValue(uint8_t tag, const Fields& fields, v1::Value* out) {
 
 class Reader {
  public:
-  Reader(absl::string_view bytes, size_t values_max) : rest_(bytes), values_max_(values_max) {}
+  Reader(absl::string_view bytes, size_t values_max, MemoryHold* hold)
+      : rest_(bytes),
+        values_max_(values_max),
+        hold_(hold),
+        is_large_(bytes.size() > kSmallMessageBytesMax),
+        memory_bytes_(bytes.size()) {}
 
   absl::StatusOr<Message> Whole() {
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
@@ -123,6 +136,42 @@ class Reader {
   }
 
  private:
+  // Precedes the allocation.
+  absl::Status Count(size_t values, size_t bytes) {
+    values_ += values;
+    memory_bytes_ += bytes;
+    if (values_ > values_max_) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("bolt.values_max: a message has more than ", values_max_, " values"));
+    }
+    const bool counts = hold_ != nullptr && (is_large_ || values_ > kSmallMessageValuesMax);
+    if (!counts || memory_bytes_ <= hold_->bytes()) return absl::OkStatus();
+    return hold_->Resize(memory_bytes_ + kHoldStepBytes);
+  }
+
+  bool AreFloatsNext(uint64_t count) const {
+    if (count > rest_.size() / kFloatBytes) return false;
+    for (uint64_t i = 0; i < count; ++i) {
+      if (rest_[i * kFloatBytes] != '\xc1') return false;
+    }
+    return true;
+  }
+
+  absl::Status List(uint64_t size, v1::ListValue* list, int depth) {
+    const bool of_floats = depth < kNestingMax && AreFloatsNext(size);
+    if (!of_floats || plain_floats_ < kPlainFloats) {
+      if (of_floats) plain_floats_ += size;
+      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(Value(list->add_items(), depth + 1));
+      return absl::OkStatus();
+    }
+    GRAPHDB_RETURN_IF_ERROR(Count(size, size * sizeof(double)));
+    list->mutable_floats()->Reserve(static_cast<int>(size));
+    for (; size > 0; --size, rest_.remove_prefix(kFloatBytes)) {
+      list->add_floats(std::bit_cast<double>(LoadBig64(rest_.data() + 1)));
+    }
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<absl::string_view> Raw(uint64_t size) {
     if (size > rest_.size()) return Malformed("it ends inside a value");
     const absl::string_view bytes = rest_.substr(0, size);
@@ -149,12 +198,12 @@ class Reader {
   // `kind` is the upper half of the marker of the short form.
   absl::Status Sized(uint64_t kind, uint64_t size, v1::Value* out, int depth) {
     if (size > rest_.size()) return Malformed("it ends inside a value");
+    GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes + (kind == 0x8 ? size : 0)));
     if (kind == 0x8) {
       GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view text, Raw(size));
       out->set_string_value(WithValidUtf8(text));
     } else if (kind == 0x9) {
-      v1::ListValue* const list = out->mutable_list_value();
-      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(Value(list->add_items(), depth + 1));
+      return List(size, out->mutable_list_value(), depth);
     } else if (kind == 0xa) {
       v1::MapValue* const map = out->mutable_map_value();
       while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(MapEntry(map->add_entries(), depth + 1));
@@ -193,6 +242,7 @@ class Reader {
       out->set_int_value(static_cast<int64_t>(number << unused) >> unused);
     } else if (family == 0xcc) {
       GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, Raw(number));
+      GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes + bytes.size()));
       out->set_bytes_value(bytes.data(), bytes.size());
     } else {
       return Sized(0x8 + (family - 0xd0) / 4, number, out, depth);
@@ -205,10 +255,7 @@ class Reader {
       return absl::ResourceExhaustedError(
           absl::StrCat("bolt.nesting_max: a value is nested deeper than ", kNestingMax));
     }
-    if (++values_ > values_max_) {
-      return absl::ResourceExhaustedError(
-          absl::StrCat("bolt.values_max: a message has more than ", values_max_, " values"));
-    }
+    GRAPHDB_RETURN_IF_ERROR(Count(1, graph::kProtoValueBytes));
     GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
     if (marker >= 0x80 && marker < 0xc0) return Sized(marker >> 4, marker & 0xf, out, depth);
     if (marker >= 0xc0 && marker < 0xe0) return Marked(marker, out, depth);
@@ -219,13 +266,17 @@ class Reader {
 
   absl::string_view rest_;
   const size_t values_max_;
+  MemoryHold* const hold_;
+  const bool is_large_;
+  size_t memory_bytes_;
   size_t values_ = 0;
+  size_t plain_floats_ = 0;
 };
 
 }  // namespace
 
-absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max) {
-  return Reader(bytes, values_max).Whole();
+absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max, MemoryHold* memory) {
+  return Reader(bytes, values_max, memory).Whole();
 }
 
 const v1::Value& Entry(const v1::Value& map, absl::string_view key) {

@@ -112,13 +112,7 @@ bool Session::Handle(Received& received) {
   if (state_ == State::kFailed && !GRAPHDB_MUTANT("bolt.ignores-after-failure")) {
     return Answer(Packer().Structure(kIgnored, 0));
   }
-  if (absl::IsResourceExhausted(received.message.status())) {
-    return Fail({"Neo.ClientError.General.LimitExceeded",
-                 std::string(received.message.status().message())});
-  }
-  if (!received.message.ok()) {
-    return Fail(InvalidRequest(std::string(received.message.status().message())));
-  }
+  if (!received.message.ok()) return Fail(received.message.status());
   if (!HasFields(*received.message)) return Fail(InvalidRequest("a message has wrong fields"));
   return Dispatch(*received.message);
 }
@@ -270,6 +264,19 @@ bool Session::Fail(const Failure& failure) {
   EndTransaction();
   state_ = state_ == State::kReady || state_ == State::kFailed ? State::kFailed : State::kClosed;
   return true;
+}
+
+bool Session::Fail(const absl::Status& status) {
+  if (absl::IsResourceExhausted(status)) {
+    return Fail({"Neo.ClientError.General.LimitExceeded", std::string(status.message())});
+  }
+  if (!absl::IsUnavailable(status)) return Fail(InvalidRequest(std::string(status.message())));
+  v1::ErrorInfo error;
+  error.set_code(static_cast<int32_t>(status.code()));
+  error.set_reason(v1::UNAVAILABLE_SHARD);
+  error.set_error_type("MemoryInUse");
+  error.set_message(std::string(status.message()));
+  return Fail(FailureOf(error));
 }
 
 // A step learns only that its transaction has ended. The call that began it knows why.

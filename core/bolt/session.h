@@ -22,6 +22,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/bolt/call.h"
+#include "core/bolt/memory.h"
 #include "core/bolt/notifications.h"
 #include "core/bolt/packstream.h"
 #include "core/bolt/responses.h"
@@ -55,7 +56,9 @@ class SessionHost {
 struct Received {
   absl::StatusOr<Message> message;
   size_t bytes = 0;
-  bool fatal = false;  // nothing can be read after it
+  bool fatal = false;        // nothing can be read after it
+  std::string encoded = {};  // of a long message
+  MemoryHold memory = {};
 };
 
 class Session : public std::enable_shared_from_this<Session> {
@@ -64,6 +67,7 @@ class Session : public std::enable_shared_from_this<Session> {
     Version version;
     uint64_t id = 0;  // random and not 0; also the session of its writes (rule T7)
     std::optional<OwnRoute> own_route = {};
+    std::shared_ptr<MemoryPool> memory = {};  // for unread results; may be null
   };
 
   // `host` outlives the session.
@@ -115,8 +119,10 @@ class Session : public std::enable_shared_from_this<Session> {
   void AddStep(v1::ClientRequest* request);
   // Whether the earlier statements of the transaction have ended, or a failure has been sent.
   bool AwaitStatements();
-  // Keeps a write, so that Settles can repeat it.
-  void KeepForRetry(const v1::ClientRequest& request);
+  absl::Status HoldUnreadResults();
+  // Keeps a write, so that Settles can repeat it. It leaves `request` as it was.
+  void KeepForRetry(v1::ClientRequest& request);
+  v1::ClientRequest UnsettledRequest() const;
   // Whether the outcome of progress_.call is unknown and is being asked for again.
   bool Settles();
   void EndTransaction();
@@ -125,6 +131,8 @@ class Session : public std::enable_shared_from_this<Session> {
   bool Answer(const Packer& message);
   bool Fail(const Failure& failure);
   bool Fail(const v1::ErrorInfo& error);
+  // For an error of Decode or of a MemoryHold.
+  bool Fail(const absl::Status& status);
 
   SessionHost& host_;
   const Options options_;
@@ -150,6 +158,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::optional<Transaction> transaction_;
   std::map<int64_t, CallRef> results_;  // open ones, by qid
   int64_t last_qid_ = -1;
+  const std::shared_ptr<Call::Unread> unread_ = std::make_shared<Call::Unread>();
+  MemoryHold unread_memory_{options_.memory};
 };
 
 }  // namespace graphdb::bolt

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/bolt/session.h"
 
@@ -12,7 +13,6 @@ namespace {
 constexpr int64_t kTimeoutMsMax = 600'000;  // also without tx_timeout
 constexpr Duration kSettleFor = Duration::Seconds(30);
 constexpr Duration kSettlePause = Duration::Milliseconds(50);
-constexpr size_t kOpenResultsMax = 1000;  // bolt.open_results_max
 // In the metadata of a transaction. Applications use plain names such as "at" for their own ends.
 constexpr char kAtKey[] = "graphdb.at";
 
@@ -66,6 +66,7 @@ void Session::DiscardStep() {
 
 void Session::EndTransaction() {
   results_.clear();
+  unread_memory_.Release();
   last_qid_ = -1;
   const std::optional<Transaction> ended = std::exchange(transaction_, std::nullopt);
   if (!ended.has_value() || ended->begin->last().has_value()) return;
@@ -88,24 +89,43 @@ bool Session::Begin(const v1::Value& extra) {
   return Answer(Success(1).String("db").String(database_));
 }
 
-bool Session::AwaitStatements() {
-  size_t bytes = 0;
-  for (const auto& [qid, result] : results_) {
-    if (result->failed()) return Fail(v1::ErrorInfo(result->last()->error()));
-    result->RunAhead();
-    bytes += result->bytes();
-  }
-  if (bytes > Call::kBufferedBytesMax || results_.size() >= kOpenResultsMax) {
-    return Fail({"Neo.ClientError.General.LimitExceeded",
-                 absl::StrCat("bolt.buffered_bytes_max: unread results may take ",
-                              Call::kBufferedBytesMax, " bytes and number ", kOpenResultsMax,
-                              "; read a result before running the next statement")});
-  }
-  return results_.empty() || results_.rbegin()->second->last().has_value();
+absl::Status Session::HoldUnreadResults() {
+  const bool few = unread_->bytes <= kFewUnreadBytesMax && results_.size() < kFewUnreadResultsMax;
+  return unread_memory_.Resize(few ? 0 : unread_->memory_bytes);
 }
 
-void Session::KeepForRetry(const v1::ClientRequest& request) {
+// Only the newest result matters, because each statement has awaited the one before it.
+bool Session::AwaitStatements() {
+  if (results_.empty()) return true;
+  Call& newest = *results_.rbegin()->second;
+  if (newest.failed()) return Fail(v1::ErrorInfo(newest.last()->error()));
+  newest.RunAhead(unread_);
+  if (const absl::Status held = HoldUnreadResults(); !held.ok()) {
+    return Fail(absl::Status(
+        held.code(), absl::StrCat("the transaction's unread results do not fit into memory, so "
+                                  "read a result before running the next statement: ",
+                                  held.message())));
+  }
+  return newest.last().has_value();
+}
+
+v1::ClientRequest Session::UnsettledRequest() const {
+  v1::ClientRequest request = *progress_.unsettled;
+  if (request.has_query() && !queue_.front().encoded.empty()) {
+    absl::StatusOr<Message> run = Decode(queue_.front().encoded);
+    GRAPHDB_CHECK(run.ok()) << "it has been decoded before";
+    request.mutable_query()->mutable_parameters()->Swap(run->fields[1].mutable_map_value());
+  }
+  return request;
+}
+
+void Session::KeepForRetry(v1::ClientRequest& request) {
+  // Copying large parameters would stall the event loop.
+  const bool omits_parameters = request.has_query() && !queue_.front().encoded.empty();
+  v1::MapValue parameters;
+  if (omits_parameters) parameters.Swap(request.mutable_query()->mutable_parameters());
   progress_.unsettled = request;
+  if (omits_parameters) parameters.Swap(request.mutable_query()->mutable_parameters());
   // The driver repeats a transaction that has had no effect.
   progress_.retry = client::SafeRetry({.write = true,
                                        .repeats = client::RepeatedRefusals::kNone,
@@ -133,7 +153,7 @@ bool Session::Settles() {
   host_.After(kSettlePause, [self = weak_from_this(), call = std::weak_ptr(progress_.call)] {
     const std::shared_ptr<Session> session = self.lock();
     if (session == nullptr || call.expired()) return;
-    session->progress_.call = session->Send(*session->progress_.unsettled);
+    session->progress_.call = session->Send(session->UnsettledRequest());
     session->progress_.pausing = false;
     session->Advance();
   });
@@ -203,6 +223,9 @@ bool Session::Pull(const v1::Value& extra, bool sends) {
   }
   if (result.failed()) return Fail(result.last()->error());
   results_.erase(found);
+  result.ForgetUnread();
+  if (unread_->memory_bytes < unread_memory_.bytes())
+    HoldUnreadResults().IgnoreError();  // it shrinks
   return Answer(Summary(result, {.version = options_.version,
                                  .database = database_,
                                  .elapsed_ms = (host_.Now() - progress_.began).milliseconds(),

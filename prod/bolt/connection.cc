@@ -19,7 +19,8 @@ Connection::Connection(std::shared_ptr<SocketStream> socket, const Options& opti
       events_(std::move(events)),
       deadline_timer_(executor_),
       keep_alive_timer_(executor_),
-      probe_timer_(executor_) {}
+      probe_timer_(executor_),
+      inbox_(options.memory) {}
 
 Stream& Connection::stream() {
   if (websocket_ != nullptr) return *websocket_;

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "core/bolt/inbox.h"
+#include "core/bolt/memory.h"
 #include "core/bolt/session.h"
 #include "core/bolt/version.h"
 #include "prod/bolt/socket_stream.h"
@@ -38,6 +39,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::vector<std::string> allowed_origins;
     std::chrono::nanoseconds keep_alive_interval;
     std::chrono::nanoseconds login_timeout;
+    std::shared_ptr<MemoryPool> memory = {};  // may be null
   };
   struct Client {
     Version version;

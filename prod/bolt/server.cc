@@ -53,7 +53,8 @@ class Client final : public SessionHost, public prod::ClientService::Origin {
         connection_(std::move(connection)),
         client_(std::move(client)),
         session_(std::make_shared<Session>(
-            *this, Session::Options{client_.version, prod::Entropy64() | 1, options.own_route})) {}
+            *this, Session::Options{client_.version, prod::Entropy64() | 1, options.own_route,
+                                    options.memory})) {}
 
   Session& session() { return *session_; }
 
@@ -115,7 +116,8 @@ class Server::Impl {
       : options_(std::move(options)),
         connection_options_{options_.allowed_origins,
                             std::chrono::nanoseconds(options_.keep_alive_interval.nanoseconds()),
-                            std::chrono::nanoseconds(options_.login_timeout.nanoseconds())} {}
+                            std::chrono::nanoseconds(options_.login_timeout.nanoseconds()),
+                            options_.memory} {}
 
   absl::Status Listen();
   void Stop() {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "core/bolt/memory.h"
 #include "core/bolt/routing.h"
 #include "core/env/clock.h"
 #include "core/env/scheduler.h"
@@ -32,6 +33,7 @@ class Server {
     prod::ClientService::OperationObserver operation_observer;
     // The origins of the web pages that may connect over WebSocket.
     std::vector<std::string> allowed_origins = {};
+    std::shared_ptr<MemoryPool> memory = {};  // may be null
     // Set by the write proxy, whose routing tables name only itself.
     std::optional<OwnRoute> own_route = {};
     // The longest silence towards a client that waits for an answer.

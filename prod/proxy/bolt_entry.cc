@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/cluster/api/client_call.h"
+#include "prod/rpc/client_service.h"
 
 namespace graphdb::prod {
 namespace {
@@ -10,6 +11,7 @@ namespace {
 // Longer than a session's pause between two attempts to learn the outcome of a write. It also
 // gives the network thread time to send the last answers.
 constexpr Duration kQuietFor = Duration::Milliseconds(150);
+constexpr uint32_t kLoginTimeoutMs = 10'000;
 
 }  // namespace
 
@@ -26,7 +28,21 @@ void BoltEntry::Handle(v1::ClientRequest request, Reply reply, Backlog backlog) 
     }
     reply(std::move(response));
   };
-  proxy_.HandleClient(std::move(request), std::move(counted), std::move(backlog));
+  if (request.credentials().user().empty() || request.has_transaction() ||
+      request.ByteSizeLong() <= ClientService::kRequestBytesMax) {
+    return proxy_.HandleClient(std::move(request), std::move(counted), std::move(backlog));
+  }
+  // A node accepts a large request only on a connection that has logged in, and the proxy may have
+  // turned to another node since this client's login.
+  v1::ClientRequest login;
+  *login.mutable_credentials() = request.credentials();
+  login.mutable_admin()->mutable_raft_stats()->set_for_login(true);
+  login.set_timeout_ms(kLoginTimeoutMs);
+  Reply send = [this, request = std::move(request), counted = std::move(counted),
+                backlog](const v1::ClientResponse& response) mutable {
+    if (response.last()) proxy_.HandleClient(std::move(request), std::move(counted), backlog);
+  };
+  proxy_.HandleClient(std::move(login), std::move(send), std::move(backlog));
 }
 
 void BoltEntry::Drain(absl::AnyInvocable<void()> done) {

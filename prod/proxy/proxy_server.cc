@@ -27,6 +27,7 @@
 #include "prod/rpc/client_service.h"
 #include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/library_logs.h"
+#include "prod/rpc/message_pool.h"
 #include "prod/rpc/queue_loop.h"
 #include "prod/server/endpoints.h"
 #include "prod/server/process_setup.h"
@@ -204,6 +205,8 @@ absl::Status ProxyServer::OpenBolt(const ClientService::Options& like) {
   };
   options.observer = like.observer;
   options.allowed_origins = config.allowed_origins;
+  constexpr uint64_t kMemoryBudgetBytes = uint64_t{2} << 30;  // proxy.memory_budget
+  options.memory = std::make_shared<MessagePool>(kMemoryBudgetBytes, nullptr);
   options.own_route = {config.advertised_addr.ToString(), !config_.AdvertisesBolt()};
   GRAPHDB_ASSIGN_OR_RETURN(bolt_, bolt::Server::Start(std::move(options)));
   log_.Log(env::LogLevel::kInfo, "server",

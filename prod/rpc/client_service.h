@@ -25,8 +25,10 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/bolt/memory.h"
 #include "core/env/event_log.h"
 #include "core/env/time.h"
+#include "core/env/workers.h"
 #include "prod/rpc/credentials.h"
 #include "prod/rpc/queue_loop.h"
 #include "proto/client.pb.h"
@@ -36,6 +38,9 @@ namespace graphdb::prod {
 class ClientService {
  public:
   static constexpr size_t kRequestBytesMax = 8u << 20;
+  // Of an uncompressed statement, with Options::memory. It has room for a Bolt message of floats
+  // or strings that the write proxy passes on.
+  static constexpr size_t kStatementBytesMax = 384u << 20;
   // Of open calls. Work that goes on when its call is over counts at the node (Gateway).
   static constexpr size_t kRequestsInFlightMax = 4096;
   // What a client that reads slowly may keep waiting in this process.
@@ -73,6 +78,9 @@ class ClientService {
     // Gets a request for `raft_stats.for_login` with the credentials of a call, and answers without
     // an error if they are valid. If it is empty, `handler` is called in its place.
     OriginHandler login_handler;
+    // With these two, a statement may exceed kRequestBytesMax. It is then parsed on a worker.
+    std::shared_ptr<bolt::MemoryPool> memory;
+    env::Workers* workers = nullptr;
   };
 
   // kUnavailable where the address can't be listened on.

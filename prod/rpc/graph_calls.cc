@@ -4,6 +4,7 @@
 #include <chrono>
 #include <list>
 #include <memory>
+#include <optional>
 #include <type_traits>
 #include <utility>
 
@@ -109,6 +110,25 @@ constexpr std::array<GraphMethod, 11> kGraphMethods = {{
     {"Delete", kElementHead, &DecodeAs<v1::DeleteRequest>, &EncodeAs<v1::DeleteResponse>},
 }};
 
+// A statement above ClientService::kRequestBytesMax, on its way through a worker.
+struct LargeStatement {
+  void Parse() {
+    const std::optional<size_t> parsed = message.ParsedBytes(*v1::ClientRequest::descriptor());
+    if (parsed.has_value()) held = memory.Resize(*parsed);
+    is_parsed = parsed.has_value() && held.ok() && message.Parse(&request);
+    if (std::optional<RawMessage> head = held.ok() ? std::nullopt : message.Excerpt(kRequestHead)) {
+      head->Parse(&request);
+    }
+    message = {};
+  }
+
+  RawMessage message;
+  bolt::MemoryHold memory;
+  absl::Status held;
+  bool is_parsed = false;
+  v1::ClientRequest request;
+};
+
 }  // namespace
 
 class GraphService::Call final : public ServerCall, public ClientService::Origin {
@@ -164,9 +184,14 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
   void OnEndOfInput() override { RefuseAsMalformed(); }
 
   void OnMessage(RawMessage message) override {
-    const size_t bytes = message.Size(ClientService::kRequestBytesMax);
-    if (bytes > ClientService::kRequestBytesMax) {
-      v1::ErrorInfo error = RequestTooLong(ClientService::kRequestBytesMax);
+    const bool may_be_large = service_->options_.memory != nullptr &&
+                              absl::string_view(method_.name) == "Query" && !message.IsCompressed();
+    const size_t most =
+        may_be_large ? ClientService::kStatementBytesMax : ClientService::kRequestBytesMax;
+    const size_t bytes = message.Size(most);
+    is_large_ = bytes > ClientService::kRequestBytesMax;
+    if (bytes > most) {
+      v1::ErrorInfo error = RequestTooLong(most);
       // A compressed request is not counted to its end.
       error.mutable_message()->append("; it has at least " + std::to_string(bytes) + " bytes");
       return OnRefused(std::move(error));
@@ -200,8 +225,45 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
 
   void Run(RawMessage& message) {
     EndTurn();
+    if (is_large_) return ParseOnWorker(std::exchange(message, {}));
     v1::ClientRequest request;
     if (!method_.decode(message, &request)) return RefuseAsMalformed();
+    RunParsed(std::move(request));
+  }
+
+  void ParseOnWorker(RawMessage message) {
+    const ClientService::Options& options = service_->options_;
+    const auto large = std::make_shared<LargeStatement>();
+    large->message = std::move(message);
+    large->memory = bolt::MemoryHold(options.memory);
+    const std::weak_ptr<Call> self = std::static_pointer_cast<Call>(shared_from_this());
+    options.workers->Run(
+        env::Workers::Lane::kStatement, "client.parse", [large] { large->Parse(); },
+        [large, self] {
+          const std::shared_ptr<Call> call = self.lock();
+          if (call != nullptr && !call->ended_) call->OnParsed(*large);
+        });
+  }
+
+  void OnParsed(LargeStatement& large) {
+    if (!large.held.ok()) {
+      const bool passes = absl::IsUnavailable(large.held);
+      v1::ErrorInfo error = MakeError(large.held.code(), passes ? v1::UNAVAILABLE_SHARD : v1::LIMIT,
+                                      std::string(large.held.message()));
+      if (passes) error.set_error_type("MemoryInUse");
+      // The refusal says nothing about the earlier attempts.
+      if (large.request.retry())
+        error = MakeError(large.held.code(), v1::OUTCOME_UNKNOWN, error.message());
+      return OnRefused(std::move(error));
+    }
+    if (!large.is_parsed) return RefuseAsMalformed();
+    if (!large.request.has_query())
+      return OnRefused(RequestTooLong(ClientService::kRequestBytesMax));
+    memory_ = std::move(large.memory);
+    RunParsed(std::move(large.request));
+  }
+
+  void RunParsed(v1::ClientRequest request) {
     if (method_.decode == kDecodeRequest && !Accepts(method_.name, request)) request.clear_body();
     access_ = AccessOf(request);
     in_flight_ = true;
@@ -290,6 +352,7 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
   void End(int code) {
     if (std::exchange(ended_, true)) return;
     unparsed_ = {};
+    memory_.Release();
     if (in_flight_) --service_->in_flight_;
     const ClientService::Options& options = service_->options_;
     const int64_t took_us = (SteadyClock::now() - begun_) / std::chrono::microseconds(1);
@@ -303,8 +366,10 @@ class GraphService::Call final : public ServerCall, public ClientService::Origin
   const size_t index_;
   const GraphMethod& method_;
   SteadyClock::time_point begun_;
-  RawMessage unparsed_;  // while its credentials are being checked
+  RawMessage unparsed_;      // while its credentials are being checked
+  bolt::MemoryHold memory_;  // of a large statement
   Access access_ = Access::kOther;
+  bool is_large_ = false;
   bool in_flight_ = false;
   bool ended_ = false;
   std::list<v1::ClientResponse> queue_;

@@ -87,6 +87,41 @@ bool CopyFields(io::CodedInputStream& in, absl::Span<const int> fields,
   return in.ConsumedEntireMessage();
 }
 
+// Adds the estimate for the fields up to the current limit of `in`.
+// NOLINTNEXTLINE(misc-no-recursion): the stream limits the depth.
+bool AddParsedBytes(io::CodedInputStream& in, const google::protobuf::Descriptor& type,
+                    size_t* bytes) {
+  using Field = google::protobuf::FieldDescriptor;
+  constexpr size_t kNumberBytes = 16;
+  constexpr size_t kHolderBytes = 48;  // of a string or a message
+  for (uint32_t tag = in.ReadTag(); tag != 0; tag = in.ReadTag()) {
+    const WireFormatLite::WireType wire = WireFormatLite::GetTagWireType(tag);
+    if (wire != WireFormatLite::WIRETYPE_LENGTH_DELIMITED) {
+      *bytes += kNumberBytes;
+      if (wire == WireFormatLite::WIRETYPE_START_GROUP || !WireFormatLite::SkipField(&in, tag))
+        return false;
+      continue;
+    }
+    int length = 0;
+    if (!in.ReadVarintSizeAsInt(&length)) return false;
+    *bytes += kHolderBytes;
+    const Field* const field = type.FindFieldByNumber(WireFormatLite::GetTagFieldNumber(tag));
+    if (field != nullptr && field->type() == Field::TYPE_MESSAGE) {
+      const auto [limit, depth_left] = in.IncrementRecursionDepthAndPushLimit(length);
+      if (depth_left < 0 || !AddParsedBytes(in, *field->message_type(), bytes) ||
+          !in.DecrementRecursionDepthAndPopLimit(limit)) {
+        return false;
+      }
+      continue;
+    }
+    const bool expands =
+        field != nullptr && field->is_packable() && field->type() != Field::TYPE_DOUBLE;
+    *bytes += static_cast<size_t>(length) * (expands ? sizeof(uint64_t) : 1);
+    if (!in.Skip(length)) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 // The C++ class is only a pointer to the C structure, as gRPC asserts, but it hides this field.
@@ -119,6 +154,15 @@ size_t RawMessage::Size(size_t bytes_max) {
 
 bool RawMessage::Parse(google::protobuf::MessageLite* out) {
   return Read([out](Input* input) { return out->ParseFromZeroCopyStream(input); });
+}
+
+std::optional<size_t> RawMessage::ParsedBytes(const google::protobuf::Descriptor& type) {
+  size_t bytes = 0;
+  const bool whole = Read([&](Input* input) {
+    io::CodedInputStream in(input);
+    return AddParsedBytes(in, type, &bytes) && in.ConsumedEntireMessage();
+  });
+  return whole ? std::optional(bytes) : std::nullopt;
 }
 
 std::optional<RawMessage> RawMessage::Excerpt(absl::Span<const int> fields) {

@@ -4,6 +4,7 @@
 // Private to prod/rpc. Not synchronised.
 #pragma once
 
+#include <google/protobuf/descriptor.h>
 #include <google/protobuf/io/zero_copy_stream.h>
 #include <google/protobuf/message_lite.h>
 #include <grpcpp/support/byte_buffer.h>
@@ -23,17 +24,19 @@ class RawMessage {
   RawMessage() = default;
   explicit RawMessage(const grpc::ByteBuffer& buffer) : buffer_(buffer) {}
 
+  bool IsCompressed() const;
   // Returns the size after decompression. It stops counting soon after `bytes_max`.
   size_t Size(size_t bytes_max);
   // The others require that the size has been checked. They fail for a malformed message.
   bool Parse(google::protobuf::MessageLite* out);
+  // An upper estimate of the memory that Parse allocates for a message of this type.
+  std::optional<size_t> ParsedBytes(const google::protobuf::Descriptor& type);
   // Keeps only the given top-level fields. It also fails if they exceed kExcerptBytesMax.
   std::optional<RawMessage> Excerpt(absl::Span<const int> fields);
 
  private:
   using Input = google::protobuf::io::ZeroCopyInputStream;
 
-  bool IsCompressed() const;
   bool Read(absl::FunctionRef<bool(Input*)> read);
 
   grpc::ByteBuffer buffer_;

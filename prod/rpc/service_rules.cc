@@ -17,7 +17,7 @@ namespace {
 using SystemTime = std::chrono::system_clock::time_point;
 
 // Above the limit that we name ourselves, so that the refusal can name it.
-constexpr int kReceiveBytesMax = 64 << 20;
+constexpr int kReceiveBytesMax = ClientService::kStatementBytesMax + (16 << 20);
 // Likewise.
 constexpr int kStreamsPerConnectionMax = 2 * ClientService::kRequestsInFlightMax;
 constexpr size_t kConnectionsMax = 10'000;

@@ -35,6 +35,7 @@
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/grpc_remote.h"
 #include "prod/rpc/loopback_network.h"
+#include "prod/rpc/message_pool.h"
 #include "prod/rpc/queue_loop.h"
 #include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
@@ -248,6 +249,8 @@ absl::Status Server::Impl::OpenServices() {
   options.origin_handler = absl::bind_front(&Frontend::Handle, &*frontend);
   options.requires_login = [this] { return !IsOpen(); };
   options.login_handler = absl::bind_front(&Frontend::LogIn, &*frontend);
+  options.workers = &*workers;
+  options.memory = std::make_shared<MessagePool>(config.resources.memory_budget_bytes, &*workers);
   options.observer = [this](const char* method, int code, int64_t microseconds) {
     request_metrics.Count(method, code, microseconds);
   };
@@ -265,9 +268,10 @@ absl::Status Server::Impl::OpenServices() {
 absl::Status Server::Impl::OpenBolt(const ClientService::Options& like) {
   const config::HostPort& address = config.bolt->listen_addr;
   GRAPHDB_ASSIGN_OR_RETURN(
-      bolt_server, bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt),
-                                        &clock, &loop, like.origin_handler, like.observer,
-                                        like.operation_observer, config.bolt->allowed_origins}));
+      bolt_server,
+      bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, &loop,
+                           like.origin_handler, like.observer, like.operation_observer,
+                           config.bolt->allowed_origins, like.memory}));
   log.Log(env::LogLevel::kInfo, "server",
           absl::StrCat("listening for Bolt on ", address.ToString()));
   return absl::OkStatus();

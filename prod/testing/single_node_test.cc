@@ -313,13 +313,10 @@ TEST_F(SingleNodeTest, AnOversizedRequestIsRefusedByName) {
     entry->mutable_value()->set_string_value(std::string(bytes, 'x'));
     const absl::Status status = client.Batch(batch).status();
     EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted) << status;
-    const std::string limit = bytes < size_t{64} << 20 ? "8388608" : "67108864";
     EXPECT_THAT(std::string(status.message()), HasSubstr(absl::StrCat(bytes).substr(0, 4)));
-    EXPECT_THAT(std::string(status.message()), HasSubstr(limit));
-    if (bytes < size_t{64} << 20) {
-      EXPECT_EQ(ToErrorInfo(status).reason(), v1::LIMIT);
-      EXPECT_THAT(std::string(status.message()), HasSubstr("request_bytes_max"));
-    }
+    EXPECT_THAT(std::string(status.message()), HasSubstr("8388608"));
+    EXPECT_EQ(ToErrorInfo(status).reason(), v1::LIMIT);
+    EXPECT_THAT(std::string(status.message()), HasSubstr("request_bytes_max"));
   }
   CreateOne(&client);  // it still serves
 }
