@@ -3,6 +3,7 @@
 //   RETURN n.a + 1 AS x, count(*) AS c GROUP BY n.a, n.b
 //   WITH n.a AS k0, n.b AS k1, count(*) AS k2 RETURN k0 + 1 AS x, k2 AS c
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,48 @@ namespace {
 bool IsOwnName(const ReturnItem& item) {
   return item.expr->kind == ExprKind::kVariable && item.expr->name == item.alias;
 }
+
+// The variables of the patterns inside an expression. Unlike other uses of a name, a pattern would
+// declare it anew if it were out of scope.
+class PatternNames {
+ public:
+  void Add(const Expr* expr) {
+    if (expr == nullptr) return;
+    if (expr->pattern != nullptr) Add(*expr->pattern);
+    if (expr->subquery != nullptr) Add(*expr->subquery);
+    for (const ExprPtr& arg : expr->args) Add(arg.get());
+  }
+
+  std::set<std::string> names;
+
+ private:
+  void Add(const PathPattern& path) {
+    for (const NodePattern& node : path.nodes) names.insert(node.variable);
+    for (const RelationshipPattern& hop : path.relationships) names.insert(hop.variable);
+    ForEachExpr(path, [this](const Expr& inner) { Add(&inner); });
+  }
+
+  void Add(const Query& query) {
+    for (const SingleQuery& part : query.parts) {
+      for (const Clause& clause : part.clauses) Add(clause);
+    }
+  }
+
+  void Add(const Clause& clause) {
+    if (const auto* match = std::get_if<MatchClause>(&clause.body)) {
+      for (const PathPattern& path : match->paths) Add(path);
+      Add(match->where.get());
+    } else if (const auto* projection = std::get_if<ProjectionClause>(&clause.body)) {
+      for (const ReturnItem& item : projection->items) Add(item.expr.get());
+      for (const SortItem& item : projection->order_by) Add(item.expr.get());
+      Add(projection->where.get());
+    } else if (const auto* unwind = std::get_if<UnwindClause>(&clause.body)) {
+      Add(unwind->list.get());
+    } else if (const auto* call = std::get_if<SubqueryClause>(&clause.body)) {
+      Add(*call->query);
+    }
+  }
+};
 
 class Grouping {
  public:
@@ -79,12 +122,14 @@ class Grouping {
       return absl::OkStatus();
     }
     if (ReplaceKey(expr, inner)) return absl::OkStatus();
-    if (expr->kind == ExprKind::kVariable && IsLost(expr->name) &&
-        std::ranges::find(inner, expr->name) == inner.end()) {
+    PatternNames used;
+    if (expr->pattern != nullptr || expr->subquery != nullptr) used.Add(expr.get());
+    if (expr->kind == ExprKind::kVariable) used.names.insert(expr->name);
+    for (const std::string& name : used.names) {
+      if (!IsLost(name) || std::ranges::find(inner, name) != inner.end()) continue;
       return SyntaxError(
           "AmbiguousAggregationExpression", expr->begin,
-          absl::StrCat("'", expr->name,
-                       "' is used outside an aggregation but is no key of GROUP BY"));
+          absl::StrCat("'", name, "' is used outside an aggregation but is no key of GROUP BY"));
     }
     // The tests of a label expression have no operand of their own.
     const size_t count = expr->kind == ExprKind::kHasLabels ? 1 : expr->args.size();
@@ -97,10 +142,12 @@ class Grouping {
     return absl::OkStatus();
   }
 
-  // Whether the variable ends at the WITH, unless it is a key.
+  // Whether the variable ends at the WITH.
   bool IsLost(const std::string& name) const {
-    return std::ranges::any_of(
-        scope_, [&name](const Symbol& symbol) { return symbol.name == name && !symbol.pinned; });
+    return std::ranges::find(with_.items, name, &ReturnItem::alias) == with_.items.end() &&
+           std::ranges::any_of(scope_, [&name](const Symbol& symbol) {
+             return symbol.name == name && !symbol.pinned;
+           });
   }
 
   ProjectionClause& projection_;

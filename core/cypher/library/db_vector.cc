@@ -282,6 +282,10 @@ Task<absl::Status> Search(ProcedureCall& call) {
   GRAPHDB_CO_RETURN_IF_ERROR(index.status());
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<FilterTerm> filter, FilterOf(call[3].list(), *index));
   if (call[2].is_null()) co_return absl::OkStatus();
+  if (std::optional<Error> error = ErrorOf(QueryVectorOf(call, *index).status())) {
+    error->type = "TypeError";  // as in Neo4j
+    co_return MakeError(*error);
+  }
   co_return co_await YieldNearest(call, *std::move(index), std::move(filter));
 }
 

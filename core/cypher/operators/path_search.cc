@@ -315,10 +315,11 @@ absl::StatusOr<uint64_t> CountOf(const PathSelector& selector, const DatumMap& p
   if (is_integer && given->second.integer() > 0) {
     return static_cast<uint64_t>(given->second.integer());
   }
-  return RuntimeError(
-      is_integer ? "ArgumentError" : "TypeError",
-      is_integer ? "NumberOutOfRange" : "InvalidArgumentType",
-      absl::StrCat("the number of paths, $", selector.parameter, ", must be a positive integer"));
+  const std::string problem =
+      absl::StrCat("the number of paths, $", selector.parameter, ", must be a positive integer");
+  if (!is_integer) return RuntimeError("TypeError", "InvalidArgumentType", problem);
+  return WithNeo4jCode(RuntimeError("ArgumentError", "NumberOutOfRange", problem),
+                       "ClientError.General.InvalidArguments");
 }
 
 std::string DescribeCount(const PathSelector& selector) {

@@ -72,14 +72,16 @@ absl::Status Parser::ParseGroupBy(ProjectionClause& projection) {
   return absl::OkStatus();
 }
 
-bool Parser::TryLabeled() {
-  const TokenKind next = Peek(1).kind;
-  const bool name = next == TokenKind::kIdentifier && !AtWord(kWordsAfterPredicate, 1) &&
-                    !AtKeyword(Keyword::kBy, 2);
-  const bool label = name || next == TokenKind::kEscapedIdentifier || next == TokenKind::kBang ||
-                     next == TokenKind::kPercent || next == TokenKind::kLeftParen ||
-                     next == TokenKind::kDollar || next == TokenKind::kParameter;
-  return label && TryWord("LABELED");
+bool AtLabelExpression(const TokenReader& in, size_t ahead) {
+  const TokenKind kind = in.Peek(ahead).kind;
+  return kind == TokenKind::kIdentifier || kind == TokenKind::kEscapedIdentifier ||
+         kind == TokenKind::kBang || kind == TokenKind::kPercent || kind == TokenKind::kLeftParen ||
+         kind == TokenKind::kDollar || kind == TokenKind::kParameter;
+}
+
+void SkipLabeled(TokenReader& in) {
+  const bool is_label = in.AtWord(kWordsAfterPredicate, 1) || in.AtKeyword(Keyword::kBy, 2);
+  if (!is_label && AtLabelExpression(in, 1)) in.TryWord("LABELED");
 }
 
 Parser::ExprOr Parser::ParsePropertyExists() {

@@ -22,6 +22,11 @@
 
 namespace graphdb::cypher {
 
+// parser_gql.cc
+bool AtLabelExpression(const TokenReader& in, size_t ahead);
+// Takes the LABELED after IS, unless that is the name of the label.
+void SkipLabeled(TokenReader& in);
+
 // parser_hints.cc
 absl::Status SkipUse(TokenReader& in);
 absl::Status SkipHints(TokenReader& in);
@@ -76,7 +81,6 @@ class Parser : private TokenReader {
   absl::StatusOr<ProjectionClause> ParseFilter();
   absl::StatusOr<UnwindClause> ParseFor();
   absl::Status ParseGroupBy(ProjectionClause& projection);
-  bool TryLabeled();
   ExprOr ParsePropertyExists();
   ExprOr ParseAllReduce();
   ExprOr ParseInterpolation();

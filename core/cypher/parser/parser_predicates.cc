@@ -75,9 +75,10 @@ Parser::ExprOr Parser::ParseIs(ExprPtr operand, uint32_t begin) {
     form->literal = Datum::String(AtWord(kNormalForms) ? std::string(TextOf(Take())) : "NFC");
     Take();
     test = NewCall("graphdb.isNormalized", std::move(operand), std::move(form));
-  } else if (!TryLabeled() && (At(TokenKind::kEnd) || At(TokenKind::kInteger))) {
+  } else if (At(TokenKind::kEnd) || (negated && !AtLabelExpression(*this, 0))) {
     return Unexpected("NULL, NORMALIZED or '::' and a type");
   } else {
+    SkipLabeled(*this);
     GRAPHDB_ASSIGN_OR_RETURN(test, ParseLabelPredicate(std::move(operand), begin));
   }
   GRAPHDB_ASSIGN_OR_RETURN(test, Finish(std::move(test)));

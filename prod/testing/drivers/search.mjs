@@ -23,6 +23,8 @@ await run({
       'FULLTEXT INDEX citedWords FOR ()-[c:CITES]-() ON EACH [c.text]',
       'VECTOR INDEX near FOR (p:Page) ON p.vector OPTIONS {indexConfig: {`vector.dimensions`: $size}}',
       "VECTOR INDEX citedNear FOR ()-[c:CITES]-() ON c.vector OPTIONS {indexConfig: {`vector.similarity_function`: 'euclidean'}}",
+      'VECTOR INDEX filtered FOR (p:Note|Page) ON p.vector WITH [p.n]',
+      'VECTOR INDEX citedFiltered FOR ()-[c:QUOTES|CITES]-() ON c.vector WITH [c.n]',
       'TEXT INDEX FOR (p:Page) ON (p.text)',
       'POINT INDEX FOR (p:Page) ON (p.at)',
       'CONSTRAINT FOR (p:Page) REQUIRE p.n IS NODE KEY',
@@ -49,6 +51,10 @@ await run({
         best('MATCH (e:Page)', 'cosine')],
       [`CALL db.index.vector.queryRelationships('citedNear', 12, $query) YIELD relationship, score
         RETURN collect([relationship.n, score])`, best('MATCH ()-[e:CITES]->()', 'euclidean')],
+      [`MATCH (e) SEARCH e IN (VECTOR INDEX filtered FOR $query WHERE 100 <= e.n < 130 LIMIT 12) SCORE AS score
+        RETURN collect([e.n, score])`, best('MATCH (e:Page) WHERE 100 <= e.n < 130', 'cosine')],
+      [`MATCH ()-[e]->() SEARCH e IN (VECTOR INDEX citedFiltered FOR $query WHERE e.n > 300 LIMIT 12) SCORE AS score
+        RETURN collect([e.n, score])`, best('MATCH ()-[e:CITES]->() WHERE e.n > 300', 'cosine')],
       [numbers(`CALL db.index.fulltext.queryNodes('words', 'W3 AND w5 -w0') YIELD node AS e`),
         numbers(`MATCH (e:Page) WITH e, split(e.text, ' ') AS w WHERE 'w3' IN w AND 'w5' IN w AND NOT 'w0' IN w`)],
       [numbers(`CALL db.index.fulltext.queryRelationships('citedWords', '"w3 w5"') YIELD relationship AS e`),
