@@ -46,10 +46,15 @@ TEST(FramingTest, AMessageArrivesInAnyPiecesUpToTheLimit) {
     taken = dechunker.Take(&piece).value();
   }
   EXPECT_EQ(taken, message);
-  wire.clear();
-  AppendChunked(std::string(kMessageBytesMax + 1, 'x'), &wire);
-  absl::string_view all = wire;
-  EXPECT_THAT(dechunker.Take(&all).status().ToString(), HasSubstr("bolt.message_bytes_max"));
+  const std::string chunk = Hex("8000") + std::string(0x8000, 'x');
+  for (size_t bytes = 0; bytes < kMessageBytesMax; bytes += 0x8000) {
+    absl::string_view piece = chunk;
+    ASSERT_EQ(dechunker.Take(&piece).value(), std::nullopt);
+  }
+  EXPECT_FALSE(dechunker.discards());
+  wire = Hex("0001780000");
+  absl::string_view end = wire;
+  EXPECT_THAT(dechunker.Take(&end).status().ToString(), HasSubstr("bolt.message_bytes_max"));
 }
 
 TEST(FramingTest, ChoosesTheNewestCommonVersion) {
@@ -135,6 +140,15 @@ TEST_F(SessionTest, AnUnknownOutcomeIsSettledInsteadOfBeingRetriedByTheDriver) {
   EXPECT_EQ(host_.requests().front().request.issued_unix_s(), 7u);
   End();
   EXPECT_EQ(host_.sent(), "SSS");
+}
+
+TEST_F(SessionTest, ARepeatedWriteHasItsParameters) {
+  host_.Receive(Hex("b3108178a1817007a0"));  // {p: 7}
+  End(v1::OUTCOME_UNKNOWN);
+  const v1::ClientRequest& repeated = host_.requests().front().request;
+  EXPECT_TRUE(repeated.retry());
+  ASSERT_EQ(repeated.query().parameters().entries_size(), 1);
+  EXPECT_EQ(repeated.query().parameters().entries(0).value().int_value(), 7);
 }
 
 TEST_F(SessionTest, AStepWithAnUnknownOutcomeMayBeRepeatedByTheDriver) {

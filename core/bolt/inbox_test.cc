@@ -44,9 +44,9 @@ std::string MessageWithValues(size_t values) {
 
 TEST(InboxTest, AnOversizedMessageIsOneErrorAndTheNextIsRead) {
   Inbox inbox;
-  inbox.Add(MessageOfSize(kMessageBytesMax));
-  EXPECT_TRUE(inbox.Take(kIdle).at(0).message.ok());
-  inbox.Add(MessageOfSize(kMessageBytesMax + 1) + ResetMessage());
+  const std::string chunk = "\xff\xff" + std::string(0xffff, 'x');
+  for (size_t bytes = 0; bytes <= kMessageBytesMax; bytes += 0xffff) inbox.Add(chunk);
+  inbox.Add(std::string(2, '\0') + ResetMessage());
   const std::vector<Received> taken = inbox.Take(kIdle);
   ASSERT_EQ(taken.size(), 2u);
   EXPECT_THAT(taken[0].message.status().ToString(), HasSubstr("bolt.message_bytes_max"));

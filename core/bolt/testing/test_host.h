@@ -23,12 +23,13 @@ class TestHost final : public SessionHost {
     Backlog backlog;
   };
 
-  explicit TestHost(Version version)
-      : session_(std::make_shared<Session>(*this, Session::Options{version, 1})) {}
+  explicit TestHost(Version version, std::shared_ptr<MemoryPool> memory = nullptr)
+      : session_(std::make_shared<Session>(*this,
+                                           Session::Options{version, 1, {}, std::move(memory)})) {}
 
   void Receive(absl::string_view message) {
     ++unreleased_;
-    session_->Receive({Decode(message), 1});
+    session_->Receive({Decode(message), 1, false, std::string(message)});
     session_->Advance();
   }
   // Answers the oldest request, and lets the timers fire.

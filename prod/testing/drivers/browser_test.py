@@ -98,7 +98,7 @@ class BrowserTest(ClusterTest):
             for url in urls:
                 result = results[url]
                 self.assertIsInstance(result, dict, url)
-                self.assertRegex(result.pop("oversized"), "ClientError.*bolt.message_bytes_max")
+                self.assertEqual(result.pop("large"), 9 << 20)
                 self.assertIn("Neo.ClientError.Security.Unauthorized", result.pop("stranger"))
                 self.assertEqual(
                     result, {"written": True, "echoed": True, "rows": 2500, "afterwards": 1})

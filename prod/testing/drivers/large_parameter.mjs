@@ -1,4 +1,4 @@
-// large_parameter.mjs URL: a parameter above the limit fails once, and the session stays usable.
+// large_parameter.mjs URL: a parameter above the budget fails once, and the session stays usable.
 import assert from 'node:assert/strict';
 import { neo4j } from './packages.mjs';
 
@@ -11,7 +11,7 @@ for (const s of ['x'.repeat(9 << 20), new Array(1_000_000).fill(0.5)]) {
     return tx.run('RETURN size($s)', { s });
   };
   await assert.rejects(session.executeWrite(work),
-    { code: /^Neo\.ClientError\./, message: /bolt\.message_bytes_max/ });
+    { code: /^Neo\.ClientError\./, message: /query\.memory_budget/ });
   assert.equal(attempts, 1);
   assert.equal((await session.run('RETURN "ok"')).records[0].get(0), 'ok');
 }

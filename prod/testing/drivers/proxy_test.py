@@ -2,18 +2,11 @@
 """Drivers behind the write proxy during a live migration. The clients are in proxy.mjs."""
 
 import json
-import socket
 import time
 
 from driver_test_case import DRIVERS, OLD_DRIVER, DriverTestCase, main
 from cluster import PROXY
-from prod.testing.launcher.nodes import eventually, free_address
-
-
-def is_listening(address):
-    host, port = address.split(":")
-    with socket.socket() as probe:
-        return probe.connect_ex((host, int(port))) == 0
+from prod.testing.launcher.nodes import eventually, free_address, is_listening
 
 
 class ProxyTest(DriverTestCase):

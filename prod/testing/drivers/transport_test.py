@@ -30,9 +30,9 @@ def statement(text, pad_bytes=0):
 class BoltPortTest(ClusterTest):
     tls = False
 
-    def start(self, origins=()):
+    def start(self, origins=(), **sections):
         self.nodes = self.cluster(size=1, shards=1)
-        self.address, self.ca_file = start_bolt_node(self.nodes, self.tls, origins)
+        self.address, self.ca_file = start_bolt_node(self.nodes, self.tls, origins, **sections)
         self.proc = Path(f"/proc/{self.nodes.nodes[0].pid()}")
 
     def add_user(self):
@@ -116,14 +116,14 @@ class PlainTest(BoltPortTest):
             self.assertEqual([record[-1] for record in records], list(range(20)))
 
     def test_a_message_above_a_limit_fails_and_the_connection_recovers(self):
-        self.start()
+        self.start(query={"memory_budget": "32MiB"})
         for websocket in (False, True):
             client = self.log_in(websocket)
-            for limit, value in (("message_bytes_max", "x" * (20 * MIB)),
-                                 ("values_max", wire.list_of(2_000_001, b"\1")),
-                                 ("nesting_max", wire.Packed(b"\x91" * MIB + b"\1"))):
+            for limit, value in (("query.memory_budget", "x" * (20 * MIB)),
+                                 ("query.memory_budget", wire.list_of(2_000_001, b"\1")),
+                                 ("bolt.nesting_max", wire.Packed(b"\x91" * MIB + b"\1"))):
                 client.send(wire.run("RETURN size($v)", v=value) + wire.PULL)
-                self.fails(client, f"bolt.{limit}")
+                self.fails(client, limit)
                 client.send(wire.RESET)
                 self.assertEqual(client.tags(2), [IGNORED, SUCCESS])
                 self.works(client)
@@ -277,7 +277,7 @@ class DriverTest(BoltPortTest):
     def test_a_large_parameter_is_a_client_error(self):
         if "GRAPHDB_DRIVERS" not in os.environ:
             self.skipTest("skipped: the drivers are installed by tools/test")
-        self.start()
+        self.start(query={"memory_budget": "16MiB"})
         for driver in ("neo4j-driver-5", "neo4j-driver"):
             subprocess.run([os.environ["GRAPHDB_DRIVERS"] + "/node", HERE / "large_parameter.mjs",
                             f"neo4j://{self.address}"], env={**os.environ, "DRIVER": driver},

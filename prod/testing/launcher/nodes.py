@@ -118,6 +118,12 @@ def free_address(host: str = "") -> str:
     raise Failure(f"no free port on {host}")
 
 
+def is_listening(address: str) -> bool:
+    host, port = address.split(":")
+    with socket.socket() as probe:
+        return probe.connect_ex((host, int(port))) == 0
+
+
 @contextlib.contextmanager
 def blocked_output() -> Iterator[int]:
     """Yields the descriptor of a full pipe that nobody reads."""
