@@ -7,7 +7,9 @@ import subprocess
 from pathlib import Path
 from typing import Any, Callable, Iterator
 
-from prod.testing.launcher.nodes import Cluster, expect_equal
+from prod.testing.launcher.nodes import expect_equal
+from prod.testing.libraries import packages
+from prod.testing.libraries.target import Target
 
 Tool = Callable[[str, str], Any]
 
@@ -48,10 +50,10 @@ def _started(program: Path, address: str, *flags: str) -> Iterator[Tool]:
             server.kill()
 
 
-def check(program: Path, cluster: Cluster, address: str) -> None:
+def check(target: Target) -> None:
+    program, address = packages.python("mcp") / "mcp-neo4j-cypher", target.address
     total = "MATCH (n:Guarded) RETURN count(n) AS nodes, sum(n.i) AS sum"
     expected = {"nodes": _NODES, "sum": _NODES * (_NODES + 1) // 2}
-    cluster.cli("exec", "MATCH (n:Guarded) DELETE n")
     with _started(program, address) as call:
         result = call("write_neo4j_cypher",
                       f"UNWIND range(1, {_NODES}) AS i CREATE (:Guarded {{i: i}})")
@@ -62,5 +64,4 @@ def check(program: Path, cluster: Cluster, address: str) -> None:
                 expect_equal(f"{tool} refuses {statement}", call(tool, statement)["isError"], True)
         expect_equal("the read tool's answer",
                      json.loads(call("read_neo4j_cypher", total)["content"][0]["text"]), [expected])
-    expect_equal("the graph", cluster.rows(total), [list(expected.values())])
-    print("mcp-neo4j-cypher: writes only through its write tool", flush=True)
+    expect_equal("the graph", target.rows(total), [list(expected.values())])
