@@ -1,11 +1,13 @@
 #include "core/cluster/schema/advance.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
@@ -116,6 +118,39 @@ void Fail(const v1::SchemaIndex& index, const std::string& breach, v1::Schema* n
   RemoveIndex(index.definition().name(), next);
 }
 
+// Whether the index is online as soon as the shards have built it.
+bool AwaitsOnlyBuild(const v1::SchemaIndex& index) {
+  return index.phase() == v1::INDEX_REBUILDING ||
+         (index.phase() == v1::INDEX_BUILDING && !graph::IsConstraint(index.definition()));
+}
+
+// As Advance for all such indexes, with one change of the schema. A restore or an import may bring
+// thousands.
+Task<absl::Status> FinishBuiltIndexes(const control::Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies replies,
+                              co_await Publish(context, meta.schema()));
+  std::map<std::string, std::string> built;  // encoded, by name
+  for (const v1::SchemaIndex& index : meta.schema().indexes()) {
+    if (AwaitsOnlyBuild(index)) built[index.definition().name()] = index.SerializeAsString();
+  }
+  for (const v1::ShardControlReply& shard : replies) {
+    for (const std::string& name : shard.unbuilt()) built.erase(name);
+  }
+  if (built.empty()) co_return absl::OkStatus();
+  const Edit finish = [&built](v1::Schema* next) {
+    bool changed = false;
+    for (v1::SchemaIndex& index : *next->mutable_indexes()) {
+      const auto found = built.find(index.definition().name());
+      if (found == built.end() || found->second != index.SerializeAsString()) continue;
+      index.set_phase(v1::INDEX_ONLINE);
+      changed = true;
+    }
+    return changed;
+  };
+  co_return (co_await Update(context, finish)).status();
+}
+
 }  // namespace
 
 Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::string name,
@@ -172,11 +207,15 @@ bool AllOnline(const v1::Schema& schema) {
 }
 
 Task<absl::Status> AdvanceAll(const control::Context& context) {
+  const v1::Schema& known = context.host.Meta().schema();
+  const bool together = known.has_large() && absl::c_count_if(known.indexes(), AwaitsOnlyBuild) > 1;
   std::vector<std::string> pending;
-  for (const v1::SchemaIndex& index : context.host.Meta().schema().indexes()) {
-    if (index.phase() != v1::INDEX_ONLINE) pending.push_back(index.definition().name());
+  for (const v1::SchemaIndex& index : known.indexes()) {
+    if (index.phase() == v1::INDEX_ONLINE || (together && AwaitsOnlyBuild(index))) continue;
+    pending.push_back(index.definition().name());
   }
   absl::Status status;
+  if (together) status = co_await FinishBuiltIndexes(context);
   for (const std::string& name : pending) {
     status.Update((co_await Advance(context, name, ScanDriver::kMetaLeader)).status());
   }
