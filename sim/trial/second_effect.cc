@@ -178,17 +178,17 @@ bool IsLockVersion(ModelGraph& model, const ClientTransaction& sent, ElementRef 
   const auto is_version = [&kWords](const std::string& name) {
     return absl::c_any_of(kWords, [&name](absl::string_view word) { return HasWord(name, word); });
   };
-  const graph::Value old = PropertyOf(change.before, key);
-  if (!old.is_integer() || !(AmountOf(PropertyOf(change.after, key)) > AmountOf(old))) return false;
+  const double old = AmountOf(PropertyOf(change.before, key));
+  if (!(AmountOf(PropertyOf(change.after, key)) > old)) return false;
   bool is_named = is_version(key);
   for (const ClientStatement& statement : sent.statements) {
     for (const auto& [path, leaf] : LeavesOf(statement.query.parameters())) {
-      is_named |= leaf.value == old && is_version(leaf.name);
+      is_named |= AmountOf(leaf.value) == old && is_version(leaf.name);
     }
   }
   if (!is_named) return false;
-  const graph::Value stale = graph::Value::Integer(old.integer() ^ (int64_t{1} << 30));
-  const Experiment refused = RunWith(model, sent, {{ref, key, stale}});
+  const graph::Value other = graph::Value::Integer(int64_t{1} << 52);
+  const Experiment refused = RunWith(model, sent, {{ref, key, other}});
   return !refused.ok() || !refused->changes.contains(ref);
 }
 
