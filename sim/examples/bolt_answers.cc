@@ -92,6 +92,36 @@ std::string KeysOf(const v1::Value& map) {
   return absl::StrJoin(keys, " ");
 }
 
+// The classes and statuses are those that Neo4j 5.26 sends.
+std::string NotificationText(const v1::Notification& note, const v1::Value& position, bool gql) {
+  const std::map<std::string, std::pair<const char*, const char*>> classes = {
+      {"UnknownLabelWarning", {"01N50", "UNRECOGNIZED"}},
+      {"UnknownRelationshipTypeWarning", {"01N51", "UNRECOGNIZED"}},
+      {"UnknownPropertyKeyWarning", {"01N52", "UNRECOGNIZED"}},
+      {"CartesianProduct", {"03N90", "PERFORMANCE"}}};
+  const auto known = classes.find(note.code());
+  const auto [status, category] = known != classes.end()
+                                      ? known->second
+                                      : std::pair<const char*, const char*>("01000", "GENERIC");
+  const bool informs = note.code() == "CartesianProduct";
+  const char* const severity = informs ? "INFORMATION" : "WARNING";
+  const bool placed = known != classes.end() || position.has_map_value();
+  const std::string place =
+      placed ? absl::StrCat(gql ? "_" : "", "position: ", ExampleText(position), ", ") : "";
+  const std::string code = "Neo.ClientNotification.Statement." + note.code();
+  const std::string description = Quoted(note.description());
+  if (!gql) {
+    return absl::StrCat("{category: '", category, "', code: '", code,
+                        "', description: ", description, ", ", place, "severity: '", severity,
+                        "', title: ", Quoted(note.title()), "}");
+  }
+  return absl::StrCat(
+      "{description: ", description, ", diagnostic_record: {_classification: '", category, "', ",
+      place, "_severity: '", severity, "'}, gql_status: '", status, "', neo4j_code: '", code,
+      "', status_description: ", Quoted((informs ? "info: " : "warn: ") + note.description()),
+      ", title: ", Quoted(note.title()), "}");
+}
+
 class StatementReader {
  public:
   StatementReader(const v1::QueryRequest& query, const BoltStyle& style)
@@ -224,23 +254,20 @@ class StatementReader {
     constexpr absl::string_view kPrefix = "Neo.ClientNotification.Statement.";
     const bool gql = style_.version >= 56;
     std::vector<std::string> expected;
+    std::vector<std::string> informing;  // GQL lists these last
     for (const v1::Value& item : list.list_value().items()) {
       const std::string& code = EntryOf(item, gql ? "neo4j_code" : "code").string_value();
       if (!absl::StartsWith(code, kPrefix)) continue;
-      v1::Notification& out = *answer_.rows.add_notifications();
-      out.set_code(code.substr(kPrefix.size()));
-      out.set_title(EntryOf(item, "title").string_value());
-      out.set_description(EntryOf(item, "description").string_value());
-      const std::string description = Quoted(out.description());
-      const std::string title = Quoted(out.title());
-      expected.push_back(
-          gql ? absl::StrCat("{description: ", description,
-                             ", diagnostic_record: {_classification: 'GENERIC', _severity: "
-                             "'WARNING'}, gql_status: '01000', neo4j_code: '",
-                             code, "', status_description: ", Quoted("warn: " + out.description()),
-                             ", title: ", title, "}")
-              : absl::StrCat("{category: 'GENERIC', code: '", code, "', description: ", description,
-                             ", severity: 'WARNING', title: ", title, "}"));
+      v1::Notification note;
+      note.set_code(code.substr(kPrefix.size()));
+      note.set_title(EntryOf(item, "title").string_value());
+      note.set_description(EntryOf(item, "description").string_value());
+      const v1::Value& position = gql ? EntryOf(EntryOf(item, "diagnostic_record"), "_position")
+                                      : EntryOf(item, "position");
+      const bool informs = note.code() == "CartesianProduct";
+      (gql && informs ? informing : expected).push_back(NotificationText(note, position, gql));
+      // Advice has a position. It is for Bolt alone, and the server may leave it out.
+      if (!position.has_map_value()) *answer_.rows.add_notifications() = std::move(note);
     }
     if (expected.empty() && !gql) Expect(ExampleText(list), "a warning");
     const auto status = [](const char* code, const char* text) {
@@ -253,6 +280,7 @@ class StatementReader {
     } else if (gql) {
       expected.push_back(status("00000", "successful completion"));
     }
+    expected.insert(expected.end(), informing.begin(), informing.end());
     Expect(ExampleText(list), absl::StrCat("[", absl::StrJoin(expected, ", "), "]"));
   }
 

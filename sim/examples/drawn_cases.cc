@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 #include <iterator>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -163,16 +164,31 @@ ExampleCase DrawRoundTrip(Random& rng) {
   return {{step.Finish()}};
 }
 
+// Integers beside floats are stored as floats. Returns whether items of different types remain.
+bool ConvertForStorage(v1::Value* value) {
+  if (!value->has_list_value()) return false;
+  auto& items = *value->mutable_list_value()->mutable_items();
+  std::set<v1::Value::KindCase> kinds;
+  for (const v1::Value& item : items) kinds.insert(item.kind_case());
+  if (kinds != std::set{v1::Value::kIntValue, v1::Value::kFloatValue}) return kinds.size() > 1;
+  for (v1::Value& item : items) {
+    if (item.has_int_value()) item.set_float_value(static_cast<double>(item.int_value()));
+  }
+  return false;
+}
+
 ExampleCase DrawStorage(Random& rng) {
   RowStep read("MATCH (n:Stored@@)-[r]->() ");
   std::string properties;
+  bool mixes_types = false;
   for (int i = 0; i < 8; ++i) {
-    const v1::Value value = DrawValue(rng, 1);
+    v1::Value value = DrawValue(rng, 1);
     const std::string parameter = read.Parameter(value);
+    mixes_types |= ConvertForStorage(&value);
     absl::StrAppend(&properties, i == 0 ? "" : ", ", "v", i, ": ", parameter);
     read.Column(absl::StrCat("n.v", i), ExampleText(value));
     read.Column(absl::StrCat("r.v", i), ExampleText(value));
-    read.Column(absl::StrCat("n.v", i, " = ", parameter), "true");
+    read.Column(absl::StrCat("n.v", i, " = ", read.Parameter(value)), "true");
   }
   const ExampleStep check = read.Finish();
   ExampleStep write;
@@ -181,6 +197,7 @@ ExampleCase DrawStorage(Random& rng) {
   write.parameters = check.parameters;
   write.text = absl::StrCat("CREATE (:Stored@@ {", properties, "})-[:T {", properties, "}]->()");
   write.expected = "stats: nodes+2 rels+1 props+16 labels+1";
+  if (mixes_types) absl::StrAppend(&write.expected, kPartSeparator, "RefusedByNeo4j **mixed types");
   return {{write, check}};
 }
 

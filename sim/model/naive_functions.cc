@@ -34,10 +34,12 @@ V In(const V& item, const NaiveList& list) {
 }
 
 V Number(const std::string& text) {
-  const std::string trimmed(absl::StripAsciiWhitespace(text));
+  std::string trimmed(absl::StripAsciiWhitespace(text));
   if (trimmed == "NaN" || trimmed == "Infinity" || trimmed == "-Infinity") {
     return V::Float(std::strtod(trimmed.c_str(), nullptr));
   }
+  if (!trimmed.empty() && std::string("fFdD").find(trimmed.back()) != trimmed.npos)
+    trimmed.pop_back();
   if (trimmed.find_first_not_of("0123456789+-.eE") != trimmed.npos) return V();
   char* end = nullptr;
   const double value = std::strtod(trimmed.c_str(), &end);
@@ -51,9 +53,9 @@ V Whole(double value) {
 }
 
 V ToWhole(const std::string& text) {
-  const std::string trimmed(absl::StripAsciiWhitespace(text));
-  if (trimmed.size() < 19 && trimmed.find_first_not_of("0123456789") == std::string::npos) {
-    return trimmed.empty() ? V() : V::Of(std::atoll(trimmed.c_str()));
+  if (text.find_first_not_of("0123456789+-.eE") != std::string::npos) return V();
+  if (text.size() < 19 && text.find_first_not_of("0123456789") == std::string::npos) {
+    return text.empty() ? V() : V::Of(std::atoll(text.c_str()));
   }
   const V number = Number(text);
   return number.is_null() ? number : Whole(Flt(number));

@@ -83,7 +83,7 @@ V Join(const V& a, const V& b) {
 
 V Split(const std::string& text, const std::string& by) {
   NaiveList parts;
-  if (by.empty()) {
+  if (by.empty() && !text.empty()) {
     for (std::string& letter : Letters(text)) parts.push_back(V::Text(std::move(letter)));
     return V::List(std::move(parts));
   }
@@ -102,7 +102,11 @@ V Split(const std::string& text, const std::string& by) {
 }
 
 std::string Replaced(const std::string& text, const std::string& what, const std::string& by) {
-  if (what.empty()) return text;
+  if (what.empty()) {
+    std::string spread = by;
+    for (const std::string& letter : Letters(text)) spread += letter + by;
+    return spread;
+  }
   const V parts = Split(text, what);
   std::string all;
   for (const V& part : Lst(parts)) {

@@ -37,6 +37,7 @@ double Mean(const std::vector<NaiveValue>& values) {
 
 NaiveValue Deviation(const std::vector<NaiveValue>& values, bool sample) {
   const auto count = static_cast<double>(values.size());
+  if (values.empty()) return NaiveValue();
   const double divisor = sample ? count - 1 : count;
   if (divisor <= 0) return NaiveValue::Float(0);
   const double mean = Mean(values);
@@ -53,7 +54,7 @@ NaiveValue Between(std::vector<NaiveValue> values, double fraction) {
   const auto before = static_cast<size_t>(place);
   const double rest = place - static_cast<double>(before);
   const double low = values[before].number();
-  if (rest == 0) return NaiveValue::Float(low);
+  if (rest == 0) return values[before];
   return NaiveValue::Float(low * (1 - rest) + values[before + 1].number() * rest);
 }
 

@@ -19,6 +19,31 @@ bool Storable(const NaiveValue& value) {
   return list == nullptr ? IsScalar(value) : std::all_of(list->begin(), list->end(), IsScalar);
 }
 
+// Integers beside floats become floats.
+NaiveValue AsStored(const NaiveValue& value) {
+  const NaiveList* list = value.As<NaiveList>();
+  const auto is_float = [](const NaiveValue& item) { return item.As<double>() != nullptr; };
+  if (list == nullptr || !std::ranges::all_of(*list, &NaiveValue::is_number) ||
+      std::ranges::none_of(*list, is_float)) {
+    return value;
+  }
+  NaiveList floats;
+  for (const NaiveValue& item : *list) floats.push_back(NaiveValue::Float(item.number()));
+  return NaiveValue::List(std::move(floats));
+}
+
+// The end of the assignments to properties of one element that begin at `first`. A first item that
+// numbers a relationship is a clause of its own.
+size_t EndOfRun(const std::vector<NaiveSet>& sets, size_t first) {
+  const auto belongs = [&](const NaiveSet& set) {
+    return set.kind == NaiveSet::Kind::kProperty && set.target == sets[first].target;
+  };
+  if (!belongs(sets[first]) || (first == 0 && sets[0].name == "e")) return first + 1;
+  size_t end = first;
+  while (end < sets.size() && belongs(sets[end])) ++end;
+  return end;
+}
+
 }  // namespace
 
 void Change::SetProperty(const std::string& name, const NaiveValue& value, NaiveMap* properties) {
@@ -27,7 +52,7 @@ void Change::SetProperty(const std::string& name, const NaiveValue& value, Naive
     return;
   }
   if (!Storable(value)) answer_.fate = NaiveAnswer::Fate::kUnstorable;
-  (*properties)[name] = value;
+  (*properties)[name] = AsStored(value);
   ++answer_.counters.properties_set;
 }
 
@@ -80,7 +105,6 @@ void Change::SetOne(const NaiveSet& set, bool remove, const NaiveRow& row,
   const NaiveValue* target = Find(row, set.target);
   const NaiveNode* node = target->As<NaiveNode>();
   const NaiveEdge* edge = target->As<NaiveEdge>();
-  if (node == nullptr && edge == nullptr) return;  // null: nothing to change
   if (set.kind == NaiveSet::Kind::kLabel) {
     std::set<std::string>& labels = graph_.node(node->k).labels;
     for (const std::string& label : set.labels) {
@@ -91,22 +115,37 @@ void Change::SetOne(const NaiveSet& set, bool remove, const NaiveRow& row,
   }
   NaiveMap& properties =
       node != nullptr ? graph_.node(node->k).properties : graph_.edge(edge->e).properties;
-  if (set.kind == NaiveSet::Kind::kProperty) return SetProperty(set.name, value, &properties);
   const NaiveMap& map = *value.As<NaiveMap>();
+  const bool counts_absent = set.kind != NaiveSet::Kind::kProperty || map.size() > 1;
   if (set.kind == NaiveSet::Kind::kReplace) {
     answer_.counters.properties_set +=
         std::erase_if(properties, [&](const auto& has) { return map.count(has.first) == 0; });
   }
-  for (const auto& [name, item] : map) SetProperty(name, item, &properties);
+  for (const auto& [name, item] : map) {
+    if (counts_absent && item.is_null() && !properties.contains(name)) {
+      ++answer_.counters.properties_set;
+    }
+    SetProperty(name, item, &properties);
+  }
 }
 
 void Change::Set(const std::vector<NaiveSet>& sets, bool remove, const NaiveRow& row) {
-  std::vector<NaiveValue> values;
-  for (const NaiveSet& set : sets) {
-    const bool has_value = !remove && set.kind != NaiveSet::Kind::kLabel;
-    values.push_back(has_value ? Evaluate(set.value, row, context_) : NaiveValue());
+  for (size_t first = 0, end = 0; first < sets.size(); first = end) {
+    const NaiveSet& set = sets[first];
+    end = remove ? first + 1 : EndOfRun(sets, first);
+    if (Find(row, set.target)->is_null()) continue;
+    NaiveValue value;
+    if (set.kind == NaiveSet::Kind::kProperty) {
+      NaiveMap assigned;
+      for (size_t i = first; i < end; ++i) {
+        assigned[sets[i].name] = remove ? NaiveValue() : Evaluate(sets[i].value, row, context_);
+      }
+      value = NaiveValue::Map(std::move(assigned));
+    } else if (set.kind != NaiveSet::Kind::kLabel) {
+      value = Evaluate(set.value, row, context_);
+    }
+    SetOne(set, remove, row, value);
   }
-  for (size_t i = 0; i < sets.size(); ++i) SetOne(sets[i], remove, row, values[i]);
 }
 
 void Change::Delete(const NaiveClause& clause, const std::vector<NaiveRow>& rows) {

@@ -24,6 +24,17 @@ int ThreeWay(const T& a, const T& b) {
   return a < b ? -1 : b < a ? 1 : 0;
 }
 
+// Unset unless it is a byte string.
+std::optional<NaiveValue> BytesAsList(const NaiveValue& v) {
+  const NaiveConstant* constant = v.As<NaiveConstant>();
+  if (constant == nullptr) return std::nullopt;
+  const NaiveConstantSpec& spec = NaiveConstants()[constant->index];
+  if (spec.type != NaiveConstantSpec::Type::kBytes) return std::nullopt;
+  NaiveList items;
+  for (const char byte : spec.text) items.push_back(NaiveValue::Of(static_cast<int8_t>(byte)));
+  return NaiveValue::List(std::move(items));
+}
+
 // Nothing: the two don't compare.
 std::optional<int> Comparable(const NaiveValue& a, const NaiveValue& b) {
   if (a.is_number() && b.is_number()) {
@@ -92,6 +103,8 @@ double NaiveValue::number() const {
 Truth NaiveEquals(const NaiveValue& a, const NaiveValue& b) {
   if (a.is_null() || b.is_null()) return std::nullopt;
   if (a.is_number() && b.is_number()) return !IsNan(a) && !IsNan(b) && Exact(a) == Exact(b);
+  if (const std::optional<NaiveValue> list = BytesAsList(a)) return NaiveEquals(*list, b);
+  if (const std::optional<NaiveValue> list = BytesAsList(b)) return NaiveEquals(a, *list);
   if (a.held.index() != b.held.index()) return false;
   if (const NaiveList* x = a.As<NaiveList>()) return AllEqual(*x, *b.As<NaiveList>(), NaiveEquals);
   if (const NaiveMap* x = a.As<NaiveMap>()) {
@@ -109,6 +122,7 @@ Truth NaiveEquals(const NaiveValue& a, const NaiveValue& b) {
 Truth NaiveCompares(const std::string& op, const NaiveValue& a, const NaiveValue& b) {
   if (a.is_number() && b.is_number() && (IsNan(a) || IsNan(b))) return false;
   const std::optional<int> order = Comparable(a, b);
+  if (!order && op.back() == '=' && NaiveEquals(a, b) == Truth(true)) return true;
   if (!order) return std::nullopt;
   if (op == "<") return *order < 0;
   if (op == "<=") return *order <= 0;
@@ -149,7 +163,7 @@ bool NaiveSameAnswer(const NaiveValue& a, const NaiveValue& b, bool loose) {
     if (a.held.index() != b.held.index()) return loose && Exact(a) == Exact(b);
     if (a.As<double>() != nullptr) return Close(*a.As<double>(), *b.As<double>());
   }
-  if (a.held.index() != b.held.index()) return false;
+  if (a.held.index() != b.held.index()) return loose && NaiveEquals(a, b) == Truth(true);
   const auto same = [loose](const NaiveValue& p, const NaiveValue& q) {
     return NaiveSameAnswer(p, q, loose);
   };
@@ -168,6 +182,8 @@ bool NaiveSameAnswer(const NaiveValue& a, const NaiveValue& b, bool loose) {
 
 bool NaiveBefore(const NaiveValue& a, const NaiveValue& b) {
   if (a.is_number() && b.is_number()) return NaiveOrder(a, b) < 0;
+  if (const std::optional<NaiveValue> list = BytesAsList(a)) return NaiveBefore(*list, b);
+  if (const std::optional<NaiveValue> list = BytesAsList(b)) return NaiveBefore(a, *list);
   if (a.held.index() != b.held.index()) return a.held.index() < b.held.index();
   const NaiveMap* x = a.As<NaiveMap>();
   if (x == nullptr) {

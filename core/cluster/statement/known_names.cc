@@ -1,5 +1,7 @@
 #include "core/cluster/statement/known_names.h"
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -20,30 +22,40 @@ constexpr Duration kPauseOfUndecidedName = Duration::Seconds(10);
 // tiny graph, and otherwise takes about a hundredth of the time.
 constexpr uint64_t kKeySearchElementsMax = 100'000;  // query.key_search_elements_max
 constexpr uint64_t kTinyGraphElements = 256;
-constexpr Duration kPausePerElement = Duration::Microseconds(100);
+constexpr int64_t kPausePerSearchTime = 100;
 
 struct NameFinding {
   std::optional<bool> exists;
-  uint64_t elements_read = 0;
+  bool is_cheap = true;
 };
 
-txn::AsyncOr<bool> AnyElementHas(txn::GraphTransaction& graph, std::string key,
-                                 bool relationships) {
-  txn::ElementSearch search;
-  search.properties.push_back(std::move(key));
-  search.ranges.push_back(graph::EqualRange({}));
-  search.relationships = relationships;
-  search.enough = 1;
+// Unset if `is_late` has ended the search.
+txn::AsyncOr<std::optional<bool>> AnyElementHas(txn::GraphTransaction& graph,
+                                                const std::string& key,
+                                                const std::function<bool()>& is_late) {
+  bool found = false;
+  const txn::RelationshipSink look = [&](size_t, const graph::Relationship& relationship) {
+    found = found || relationship.properties.contains(key);
+    return absl::OkStatus();
+  };
   std::optional<std::string> cursor;
   do {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::ElementPage page, co_await graph.FindElements(search, cursor));
-    if (!page.nodes.empty() || !page.relationships.empty()) co_return true;
+    if (is_late()) co_return std::nullopt;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(txn::ElementPage page, co_await graph.ScanNodes("", cursor));
+    txn::ExpandSpec spec;
+    spec.direction = graph::Direction::kOutgoing;
+    for (const graph::Node& node : page.nodes) {
+      if (node.properties.contains(key)) co_return true;
+      spec.from.push_back(node.id);
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await graph.Expand(std::move(spec), look)).status());
     cursor = std::move(page.next);
-  } while (cursor.has_value());
-  co_return false;
+  } while (!found && cursor.has_value());
+  co_return found;
 }
 
-txn::AsyncOr<NameFinding> FindName(txn::GraphTransaction& graph, const GraphName& name) {
+txn::AsyncOr<NameFinding> FindName(txn::GraphTransaction& graph, const GraphName& name,
+                                   const std::function<bool()>& is_late) {
   using Count = std::optional<uint64_t>;
   NameFinding finding;
   txn::CountSpec spec;
@@ -53,16 +65,13 @@ txn::AsyncOr<NameFinding> FindName(txn::GraphTransaction& graph, const GraphName
     if (count.has_value()) finding.exists = *count > 0;
     co_return finding;
   }
-  bool found = false;
-  for (int pass = 0; pass < 2 && !found; ++pass) {
-    spec.relationships = pass == 1;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const Count count, co_await graph.Count(spec));
-    finding.elements_read += count.value_or(0);
-    if (!count.has_value() || finding.elements_read > kKeySearchElementsMax) co_return finding;
-    GRAPHDB_CO_ASSIGN_OR_RETURN(found,
-                                co_await AnyElementHas(graph, name.name, spec.relationships));
-  }
-  finding.exists = found;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Count nodes, co_await graph.Count(spec));
+  spec.relationships = true;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Count relationships, co_await graph.Count(spec));
+  if (!nodes.has_value() || !relationships.has_value()) co_return finding;
+  if (*nodes + *relationships > kKeySearchElementsMax) co_return finding;
+  finding.is_cheap = *nodes + *relationships <= kTinyGraphElements;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(finding.exists, co_await AnyElementHas(graph, name.name, is_late));
   co_return finding;
 }
 
@@ -98,15 +107,21 @@ void KnownNames::Postpone(const GraphName& name, Duration pause) {
 
 txn::AsyncOr<std::string> KnownNames::SearchIn(txn::GraphTransaction& graph, const Names& names,
                                                Names* missing) {
-  for (const GraphName& name : names) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const NameFinding finding, co_await FindName(graph, name));
-    if (finding.exists.value_or(true)) {
-      Postpone(name, finding.exists.has_value() ? kPauseOfKnownName : kPauseOfUndecidedName);
-      continue;
-    }
-    missing->push_back(name);
-    if (finding.elements_read > kTinyGraphElements) {
-      Postpone(name, kPausePerElement * static_cast<int64_t>(finding.elements_read));
+  txn::ShardClient& client = transactions_.client();
+  const Instant deadline = client.Now() + kNameSearchWait;
+  const std::function<bool()> is_late = [&] { return client.Now() >= deadline; };
+  for (size_t i = 0; i < names.size() && !is_late(); ++i) {
+    const Instant began = client.Now();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const NameFinding finding,
+                                co_await FindName(graph, names[i], is_late));
+    const Duration pause = (client.Now() - began) * kPausePerSearchTime;
+    if (!finding.exists.has_value()) {
+      Postpone(names[i], std::max(pause, kPauseOfUndecidedName));
+    } else if (*finding.exists) {
+      Postpone(names[i], kPauseOfKnownName);
+    } else {
+      missing->push_back(names[i]);
+      if (!finding.is_cheap) Postpone(names[i], pause);
     }
   }
   co_return std::string();

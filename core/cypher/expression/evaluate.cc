@@ -290,10 +290,10 @@ Result EvaluateMapProjection(const Expr& expr, Datum* row, EvalContext& context)
   for (size_t i = 1; i < expr.args.size(); ++i) {
     if (expr.args[i] == nullptr) continue;
     const Expr& entry = *expr.args[i];
-    const bool is_gone =
-        deleted && entry.kind == ExprKind::kProperty && SameExpr(*entry.args[0], *expr.args[0]);
-    GRAPHDB_ASSIGN_OR_RETURN(Datum value,
-                             is_gone ? Result(Datum()) : Evaluate(entry, row, context));
+    if (deleted && entry.kind == ExprKind::kProperty && SameExpr(*entry.args[0], *expr.args[0])) {
+      return Datum();
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(Datum value, Evaluate(entry, row, context));
     GRAPHDB_RETURN_IF_ERROR(CountEntry(value, context, &bytes));
     entries[expr.names[i - 1]] = std::move(value);
   }

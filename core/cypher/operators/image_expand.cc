@@ -1,6 +1,7 @@
 // One hop of a pattern through the adjacency lists of the image.
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -217,7 +218,10 @@ class ImageExpand : public ImageHopOperator {
     picks_.resize(room);
     ends_.resize(room);
     relationships_.resize(room);
+    const bool is_first = std::exchange(is_first_, false);
+    reads_relationships_ = is_first || plan_.use != Use::kNone || !plan_.unlike.empty();
     const size_t work = Walk();
+    if (is_first && row_ == from_.size()) SortByIds();
     out->Append(rows_, picks_, plan_.kept());
     const auto give = [&](int slot, Column::Type type, const Numbers& numbers) {
       Column& column = (*out)[slot] = Column::Of(type, 0, &image_);
@@ -228,6 +232,19 @@ class ImageExpand : public ImageHopOperator {
     }
     if (!plan_.into && plan_.binds_end) give(plan_.to_slot, Column::Type::kNode, ends_);
     return work;
+  }
+
+  // Applications expect a small result in the order of creation.
+  void SortByIds() {
+    std::vector<std::tuple<uint32_t, RelationshipId, image::Number, image::Number>> matches;
+    for (size_t i = 0; i < picks_.size(); ++i) {
+      matches.emplace_back(picks_[i], image_.relationships.IdOf(relationships_[i]),
+                           relationships_[i], ends_[i]);
+    }
+    std::ranges::sort(matches);
+    for (size_t i = 0; i < matches.size(); ++i) {
+      std::tie(picks_[i], std::ignore, relationships_[i], ends_[i]) = matches[i];
+    }
   }
 
   size_t Walk() {
@@ -296,7 +313,8 @@ class ImageExpand : public ImageHopOperator {
     });
   }
 
-  const bool reads_relationships_ = plan_.use != Use::kNone || !plan_.unlike.empty();
+  bool is_first_ = true;
+  bool reads_relationships_ = false;
   size_t next_list_ = 0;
   Neighbors rest_;
   Picks picks_;

@@ -1,6 +1,7 @@
 // The nodes of the image that have some labels.
 #include <algorithm>
 #include <numeric>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -46,6 +47,12 @@ class ImageScan : public ColumnOperator {
       row_ = 0;
     }
     nodes.words.resize(size);
+    // Applications expect a small result in the order of creation.
+    if (std::exchange(is_first_, false) && place_ == image_.nodes.blocks().size()) {
+      std::ranges::sort(nodes.words, {}, [this](uint64_t number) {
+        return image_.nodes.IdOf(static_cast<image::Number>(number));
+      });
+    }
     out->Reset(plan_.width);
     out->rows = size;
     (*out)[plan_.slot] = std::move(nodes);
@@ -60,6 +67,7 @@ class ImageScan : public ColumnOperator {
   const std::vector<uint8_t> passes_;  // by label set
   size_t place_ = 0;                   // of the next block
   size_t row_ = 0;
+  bool is_first_ = true;
 };
 
 }  // namespace
