@@ -59,6 +59,8 @@ expect 2 "'all': expected root, demo" campaign debian13 all
 expect 2 "'soon': expected a number of seconds" campaign blackbox soon
 expect 2 "--seed '-1': expected" campaign blackbox 20 --seed -1
 expect 2 "got '--seed'" campaign blackbox --seed
+expect 2 "--case '1000': expected" campaign neo4j --case 1000
+expect 2 "--only 'all': expected expressions" campaign neo4j 1000 --only all
 stand_in sim 'kill -TERM $$'
 expect 1 0 results_of swarm 1..9
 expect 1 0 results_of explore

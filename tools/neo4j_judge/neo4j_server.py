@@ -67,7 +67,8 @@ class Neo4jServer:
         self._server_log = self.home / "logs" / "neo4j.log"
         self.process: subprocess.Popen[bytes] | None = None
         # The optimizing compiler costs more time than it saves in a run of a few minutes.
-        self.java_options = ["-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"]
+        self.java_options = ["-Xms1g", "-Xmx1g", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+                             "-XX:ReservedCodeCacheSize=256m"]
         self.settings = {
             "server.default_listen_address": "127.0.0.1",
             "server.default_advertised_address": "127.0.0.1",

@@ -19,8 +19,10 @@ import traceback
 from pathlib import Path
 from typing import Iterable, Iterator
 
-from bolt import Connection, Refused
-from graph import Graph
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from bolt import Connection, Refused  # noqa: E402
+from graph import Graph  # noqa: E402
 
 CLIENTS = 8
 REQUESTS_PER_SECOND = 100

@@ -1,0 +1,185 @@
+"""Decides whether a case shows a difference that matters, and shrinks it."""
+
+import collections
+import dataclasses
+import random
+import re
+from typing import Callable
+
+from tools.neo4j_judge import known, writes
+from tools.neo4j_judge.bolt import TooManyRows
+from tools.neo4j_judge.cases import Case
+from tools.neo4j_judge.compare import Aspect, Difference, differences
+from tools.neo4j_judge.servers import Outcome
+from tools.neo4j_judge.terms import join
+
+_LISTED = "listed in the manual: "
+_UNSPECIFIED_ORDER = "unspecified: order of rows"
+_UNSPECIFIED_ERROR = "unspecified: which of two errors comes first"
+_STATIC = (Aspect.NOTIFICATION, Aspect.COLUMNS, Aspect.QUERY_TYPE)  # they do not depend on values
+_LAZY = re.compile(r"CASE |coalesce\(")  # these must skip an operand that they do not need
+_SHUFFLES = 8
+_SHRINK_RUNS_MAX = 250
+_SYMPTOM_CHARACTERS = 40
+# Shrinking costs as much as hundreds of cases, so only the first findings of a symptom get it.
+_SHRUNK_VALUES_MAX, _SHRUNK_OTHERS_MAX = 50, 3
+
+
+@dataclasses.dataclass(frozen=True)
+class Finding:
+    case: Case
+    difference: Difference
+    neo4j: Outcome
+    graphdb: Outcome
+
+    @property
+    def symptom(self) -> tuple[str, ...]:
+        """Findings with the same symptom probably have the same cause, unless values differ."""
+        difference = self.difference
+        return (difference.aspect.name, difference.detail,
+                *(re.sub(r"[\d\W]+", " ", answer.message)[:_SYMPTOM_CHARACTERS]
+                  for answer in (difference.neo4j, difference.graphdb)))
+
+
+class Judge:
+    def __init__(self, run: Callable[[Case], list[Outcome]]) -> None:
+        """`run` returns the outcomes of Neo4j and of GraphDB."""
+        self._run = run
+        self._symptoms: collections.Counter[tuple[str, ...]] = collections.Counter()
+        self.counts: collections.Counter[str] = collections.Counter()
+
+    def examine(self, case: Case) -> Finding | None:
+        """Returns the most harmful difference that is neither deliberate nor unspecified."""
+        try:
+            neo4j, graphdb = self._run(case)
+        except TooManyRows:
+            self.counts["cases with too many rows"] += 1
+            return None
+        ran = len(neo4j.answers) - (len(case.steps()) > len(case.statements))
+        self.counts["statements"] += min(ran, len(case.statements))
+        self.counts["statements with rows"] += sum(bool(each.rows) for each in neo4j.answers)
+        self.counts["statements with changes"] += sum(bool(each.counters) for each in neo4j.answers)
+        self.counts["statements that fail on Neo4j"] += bool(neo4j.answers[-1].error)
+        for difference in differences(case, neo4j, graphdb):
+            finding = Finding(case, difference, neo4j, graphdb)
+            if rule := known.rule_for(difference):
+                self.counts[_LISTED + rule.entry] += 1
+            elif excuse := self._excuse(finding):
+                self.counts[excuse] += 1
+                return None
+            else:
+                return finding
+        return None
+
+    def shrink_if_new(self, finding: Finding) -> Finding | None:
+        self._symptoms[finding.symptom] += 1
+        values = finding.difference.aspect in (Aspect.GRAPH, Aspect.ROWS)
+        limit = _SHRUNK_VALUES_MAX if values else _SHRUNK_OTHERS_MAX
+        return self.shrink(finding) if self._symptoms[finding.symptom] <= limit else None
+
+    def shrink(self, finding: Finding) -> Finding:
+        """Applies simplifications that keep the difference, until none is left."""
+        tried: set[str] = set()
+        skipped = 0  # Those before the last success have failed, and are tried again last.
+        while True:
+            candidates = list(enumerate(finding.case.smaller()))
+            for at, case in candidates[skipped:] + candidates[:skipped]:
+                key = repr(([step.render() for step in case.steps()], sorted(case.schema),
+                            case.graph and case.graph.statement()))
+                if key in tried:
+                    continue
+                if len(tried) == _SHRINK_RUNS_MAX:
+                    return finding
+                tried.add(key)
+                if smaller := self._reproduce(case, finding.difference):
+                    finding, skipped = smaller, at
+                    break
+            else:
+                return finding
+
+    def _reproduce(self, case: Case, original: Difference) -> Finding | None:
+        try:
+            neo4j, graphdb = self._run(case)
+        except TooManyRows:
+            return None
+        for difference in differences(case, neo4j, graphdb):
+            if difference.signature == original.signature and not known.rule_for(difference):
+                finding = Finding(case, difference, neo4j, graphdb)
+                if case.graph is None or not self._excuse(finding):
+                    return finding
+        return None
+
+    def _excuse(self, finding: Finding) -> str:
+        """Runs further cases to see whether the difference is no fault, and returns why."""
+        if finding.difference.aspect in _STATIC:
+            return ""
+        if finding.case.graph is None:
+            return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
+        try:
+            return self._excuse_of_order(finding)
+        except TooManyRows:
+            return _UNSPECIFIED_ORDER
+
+    def _excuse_of_order(self, finding: Finding) -> str:
+        """Looks for a server that disagrees with itself if the work is done in another order."""
+        case, source = finding.case, random.Random(0)
+        assert case.graph is not None
+
+        def changes(before: Outcome, after: Outcome) -> bool:
+            return any(each.aspect not in _STATIC for each in differences(case, before, after))
+        # GraphDB takes the items of SET row by row. Neo4j may take each item for all rows.
+        interleaves = any(map(writes.has_several_set_items, case.statements))
+        for _ in range(_SHUFFLES if case.graph.nodes else 0):
+            neo4j, graphdb = self._run(dataclasses.replace(case, graph=case.graph.shuffled(source)))
+            if changes(finding.neo4j, neo4j):
+                return _UNSPECIFIED_ORDER
+            if interleaves and changes(finding.graphdb, graphdb):
+                return _LISTED + known.OVERLAPPING_ROWS
+        if interleaves:
+            statements = tuple(map(writes.with_reversed_rows, case.statements))
+            if changes(finding.graphdb,
+                       self._run(dataclasses.replace(case, statements=statements))[1]):
+                return _LISTED + known.OVERLAPPING_ROWS
+        if case.writes:
+            neo4j, graphdb = self._run(dataclasses.replace(case, eager=True))
+            if not changes(neo4j, graphdb):
+                return _LISTED + known.OVERLAPPING_ROWS
+        return ""
+
+    def _excuse_of_part(self, finding: Finding) -> str:
+        """Evaluates the parts of an expression by themselves."""
+        difference = finding.difference
+        parts = {term.text: term for term in difference.statement.walk()
+                 if term.kind[:1].isupper() and term.children}
+        for term in parts.values():
+            part = dataclasses.replace(finding.case, statements=(join("RETURN ", term, " AS v"),))
+            neo4j, graphdb = self._run(part)
+            answer = neo4j.answers[0]
+            if "not defined" in answer.message:
+                continue
+            for inner in differences(part, neo4j, graphdb):
+                if inner.aspect not in _STATIC and (rule := known.rule_for(inner)):
+                    return _LISTED + rule.entry
+            if not answer.error or answer.error != graphdb.answers[0].error:
+                continue
+            if difference.aspect is Aspect.ERROR and answer.error == difference.graphdb.error:
+                return _UNSPECIFIED_ERROR
+            if difference.aspect is Aspect.ACCEPTED or (
+                    difference.aspect is Aspect.REFUSED and
+                    not _LAZY.search(difference.statement.text)):
+                return _LISTED + known.UNUSED_ARGUMENTS
+        return ""
+
+    def _excuse_of_other_value(self, finding: Finding) -> str:
+        """Looks for a second mistake in a call, without which the servers agree on the first."""
+        case, difference = finding.case, finding.difference
+        if difference.aspect is not Aspect.ERROR:
+            return ""
+        for leaf in difference.statement.walk():
+            for simplest in case.grammar.simplest(leaf.kind) if not leaf.children else ():
+                statement = difference.statement.mapped(
+                    lambda each: simplest if each is leaf else each)
+                outcomes = self._run(dataclasses.replace(case, statements=(statement,)))
+                if all(each.answers[0].error == difference.graphdb.error for each in outcomes):
+                    return _UNSPECIFIED_ERROR
+        return ""

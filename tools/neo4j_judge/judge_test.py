@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""The judge notices each kind of difference, shrinks it, and excuses only what the manual lists.
+
+Functions stand in for the two servers.
+"""
+
+import io
+import math
+import re
+import sys
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).absolute().parents[2]
+sys.dont_write_bytecode = True
+sys.path[0] = str(ROOT)
+
+from prod.testing.launcher.packstream import Structure, message, read_message  # noqa: E402
+from tools.neo4j_judge import expressions, known, report, values, writes  # noqa: E402
+from tools.neo4j_judge.bolt import Answer  # noqa: E402
+from tools.neo4j_judge.cases import FAMILIES, Case, case_of  # noqa: E402
+from tools.neo4j_judge.compare import Aspect, differences  # noqa: E402
+from tools.neo4j_judge.graphs import random_graph  # noqa: E402
+from tools.neo4j_judge.judge import Judge  # noqa: E402
+from tools.neo4j_judge.servers import Outcome  # noqa: E402
+from tools.neo4j_judge.terms import ANY, Term, join, literal  # noqa: E402
+
+SYNTAX, ARGUMENT = (f"Neo.ClientError.Statement.{name}Error" for name in ("Syntax", "Argument"))
+
+
+def column(*cells, name="v", **more):
+    return Answer([name], [[cell] for cell in cells], **more)
+
+
+def node(number, *labels, **properties):
+    return Structure(values.NODE, [number, list(labels), properties, str(number)])
+
+
+def dump(nodes, *ends):
+    return [column(*nodes), column(*(Structure(values.RELATIONSHIP, [9, start, end, "R", {}])
+                                     for start, end in ends))]
+
+
+def case(statement, **more):
+    return Case(expressions.GRAMMAR, (join(statement),), **more)
+
+
+def found(first, second, statement="RETURN 1"):
+    return differences(case(statement), Outcome([first]), Outcome([second]))
+
+
+def aspects(*arguments):
+    return [each.aspect for each in found(*arguments)]
+
+
+class CompareTest(unittest.TestCase):
+    def test_each_aspect_is_noticed(self):
+        for aspect, first, second in [
+                (Aspect.ROWS, column(1), column(2)),
+                (Aspect.REFUSED, column(1), Answer(error=SYNTAX)),
+                (Aspect.ACCEPTED, Answer(error=SYNTAX), column(1)),
+                (Aspect.ERROR, Answer(error=SYNTAX), Answer(error=ARGUMENT)),
+                (Aspect.COLUMNS, column(1), column(1, name="w")),
+                (Aspect.COUNTERS, column(1), column(1, counters={"properties-set": 1})),
+                (Aspect.QUERY_TYPE, column(1, query_type="r"), column(1, query_type="rw")),
+                (Aspect.NOTIFICATION, column(1), column(1, notifications=frozenset("x")))]:
+            self.assertEqual(aspects(first, second), [aspect])
+            self.assertEqual(aspects(second, second), [])
+
+    def test_values_differ_by_type_and_sign(self):
+        distinct = [1, 1.0, True, "1", [1], [1.0], b"\x01", 0.0, -0.0, None, "null", math.nan,
+                    node(1), node(1, "A"), node(1, i=1), Structure(values.DATE, [1]),
+                    Structure(values.DURATION, [0, 1, 0, 0]),
+                    Structure(values.DURATION, [0, 0, 86400, 0]),
+                    Structure(values.DATETIME, [0, 0, 0]), Structure(values.DATETIME, [0, 1, 0]),
+                    Structure(values.ZONED_DATETIME, [0, 0, "UTC"])]
+        for first in distinct:
+            for second in distinct:
+                self.assertEqual(aspects(column(first), column(second)),
+                                 [] if first is second else [Aspect.ROWS], (first, second))
+
+    def test_only_specified_order_counts(self):
+        ordered = Term(("ORDER BY v",), orders_result=True)
+        self.assertEqual(aspects(column(1, 2), column(2, 1)), [])
+        self.assertEqual(aspects(column(1, 2), column(2, 1), ordered), [Aspect.ROWS])
+        self.assertEqual(aspects(column(1, 1, 2), column(1, 2, 2)), [Aspect.ROWS])
+        self.assertEqual(aspects(column([1, 2]), column([2, 1])), [Aspect.ROWS])
+        self.assertEqual(aspects(column([1, 2], name="bag1"), column([2, 1], name="bag1")), [])
+        self.assertEqual(aspects(column(node(1, "A", "B")), column(node(7, "B", "A"))), [])
+
+    def test_only_inexact_functions_may_round_differently(self):
+        sine, close = Term(("sin(1)",), inexact=True), math.nextafter(0.5, 1)
+        self.assertEqual(aspects(column(0.5), column(close)), [Aspect.ROWS])
+        self.assertEqual(aspects(column(0.5), column(close), sine), [])
+        self.assertEqual(aspects(column(0.5), column(0.500001), sine), [Aspect.ROWS])
+
+    def test_graphs_are_compared_without_ids(self):
+        def compared(first, second):
+            return [each.aspect for each in differences(
+                case("CREATE ()"), Outcome([Answer()], first), Outcome([Answer()], second))]
+        three = [node(1), node(2), node(3)]
+        chain = dump(three, (1, 2), (2, 3))
+        self.assertEqual(compared(chain, dump(three, (3, 1), (1, 2))), [])
+        self.assertEqual(compared(chain, dump(three, (1, 2), (1, 3))), [Aspect.GRAPH])
+        self.assertEqual(compared(dump([node(1, i=1)]), dump([node(1, i=1.0)])), [Aspect.GRAPH])
+
+
+class ValuesTest(unittest.TestCase):
+    def test_temporal_values_are_shown_as_literals(self):
+        for tag, fields, text in [
+                (values.DATE, [19782], "date('2024-02-29')"),
+                (values.DATE, [-719529], "date('-0001-12-31')"),
+                (values.TIME, [45_015_500_000_000, -19_800], "time('12:30:15.500-05:30')"),
+                (values.DATETIME, [0, 0, 3600], "datetime('1970-01-01T01:00+01:00')"),
+                (values.DURATION, [14, -3, -1, 500_000_000], "duration('P1Y2M-3DT-0.5S')")]:
+            self.assertEqual(values.show(Structure(tag, fields)), text)
+
+    def test_messages_survive_encoding(self):
+        fields = [[None, True, -2**63, 1.5, "é" * 40_000, b"\xff"], {"d": Structure(68, [1])}]
+        self.assertEqual(read_message(io.BytesIO(message(0x71, *fields))), Structure(0x71, fields))
+
+
+class JudgeTest(unittest.TestCase):
+    @staticmethod
+    def judge(neo4j, graphdb):
+        return Judge(lambda case: [Outcome([server(case, step.text) for step in case.steps()])
+                                   for server in (neo4j, graphdb)])
+
+    def test_expression_shrinks_to_the_faulty_call(self):
+        call = join("reverse(", Term((), "Str", parameter=("straße",)), ")", kind="Str")
+        whole = join("[size(", call, "), ", literal("Int", 255), "]", kind="List")
+        judge = self.judge(lambda case, text: column("ok"),
+                           lambda case, text: column("wrong" if "reverse(" in text else "ok"))
+        finding = judge.shrink(judge.examine(case(join("RETURN ", join(whole, kind=ANY), " AS v"))))
+        self.assertEqual(report.scenario(finding),
+                         "RETURN reverse('a') AS v\n----\n| v    |\n| 'ok' |")
+
+    def test_transaction_shrinks_to_one_clause_on_one_node(self):
+        def faulty(case, text):
+            wrong = "MERGE" in text and any("A" in each.labels for each in case.graph.nodes)
+            return Answer(error=SYNTAX if wrong else "")
+        judge = self.judge(lambda case, text: Answer(), faulty)
+        original = next(filter(None, (judge.examine(case_of(2, number))
+                                      for number in FAMILIES["transactions"])))
+        shrunk = judge.shrink(original).case
+        self.assertEqual((len(shrunk.steps()), shrunk.schema), (1, frozenset()))
+        self.assertEqual(shrunk.graph.statement(), "CREATE (n0:A)")
+        self.assertLess(len(shrunk.statements[0].text), 40, shrunk.statements[0].text)
+
+    def test_answer_that_depends_on_the_order_of_creation_is_unspecified(self):
+        reading = Case(writes.GRAMMAR, (join("MATCH (n) RETURN n.id LIMIT 1"),), random_graph("1"))
+        judge = self.judge(lambda case, text: column(case.graph.nodes[0].properties["id"]),
+                           lambda case, text: column(-1))
+        self.assertIsNone(judge.examine(reading))
+        self.assertEqual(judge.counts["unspecified: order of rows"], 1)
+        judge = self.judge(lambda case, text: column(0), lambda case, text: column(-1))
+        self.assertIsNotNone(judge.examine(reading))
+
+    def test_listed_difference_does_not_hide_another(self):
+        listed = case("RETURN range(4, 1, 7) AS v")
+        judge = self.judge(lambda case, text: column([4]), lambda case, text: column([]))
+        self.assertIsNone(judge.examine(listed))
+        self.assertEqual(judge.counts["listed in the manual: Ranges"], 1)
+        judge = self.judge(lambda case, text: column([4]),
+                           lambda case, text: column([], query_type="w"))
+        self.assertEqual(judge.examine(listed).difference.aspect, Aspect.QUERY_TYPE)
+
+    def test_write_is_excused_only_if_another_plan_of_neo4j_agrees(self):
+        writing = Case(writes.GRAMMAR, (join("SET"),), random_graph("1"), writes=True)
+        for eager_answer, excused in ((2, True), (3, False)):
+            judge = self.judge(lambda case, text: column(eager_answer if case.eager else 1),
+                               lambda case, text: column(2))
+            self.assertEqual(judge.examine(writing) is None, excused)
+
+
+class CasesTest(unittest.TestCase):
+    def test_seed_and_number_determine_a_case(self):
+        def texts(seed):
+            return [[step.text for step in case_of(seed, number).steps()]
+                    for number in range(0, 1000, 7)]
+        self.assertEqual(texts(1), texts(1))
+        self.assertNotEqual(texts(1), texts(2))
+
+    def test_every_template_can_be_used(self):
+        for grammar, variables in ((expressions.GRAMMAR, ()),
+                                   (writes.GRAMMAR, ("Node", "Rel", "Path", "Nodes", "Rels"))):
+            for kind, templates in grammar.templates.items():
+                self.assertEqual(grammar.choices(kind, frozenset(variables))[0], templates)
+
+
+class KnownTest(unittest.TestCase):
+    def test_every_rule_has_an_entry_in_the_manual(self):
+        section = (ROOT / known.MANUAL).read_text().partition("\n## Differences\n")[2]
+        entries = re.findall(r"^\| \[?([^|\]]+?)(?:\]\S+)? \|", section, re.MULTILINE)
+        for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS,
+                      *(rule.entry for rule in known.RULES)):
+            self.assertEqual(entries.count(entry), 1, entry)
+
+    def test_no_rule_excuses_a_plain_difference(self):
+        failure = Answer(error=ARGUMENT, message="no")
+        for statement in ("RETURN duration('P1D') * 2", "RETURN 'a' =~ 'a'", "RETURN toFloat('1')",
+                          "MATCH (n) SET n:A, n.i = 1 REMOVE n:B", "MATCH (n) DELETE n"):
+            for first, second in [(column(1), column(2)), (column(1), failure),
+                                  (failure, column(1)), (Answer(error=SYNTAX), failure),
+                                  (column(), column(counters={"labels-added": 1})),
+                                  (column(), column(counters={"properties-set": 1})),
+                                  (column(query_type="w"), column(query_type="r"))]:
+                difference, = found(first, second, statement)
+                self.assertIsNone(known.rule_for(difference), difference)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,147 @@
+"""The deliberate differences from Neo4j. Each rule belongs to an entry in the manual's list."""
+
+import dataclasses
+import math
+import re
+from typing import Any, Callable
+
+from prod.testing.launcher.packstream import Structure
+from tools.neo4j_judge.compare import Aspect, Difference
+from tools.neo4j_judge.values import DURATION, show
+
+MANUAL = "docs/developing/from-neo4j.md"
+# The judge recognizes these entries by running variants of a case.
+OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
+_NANOS_APART_MAX = 1000
+
+
+@dataclasses.dataclass(frozen=True)
+class Rule:
+    """It covers a difference of one of its aspects if all of its conditions hold."""
+    entry: str  # the first column of a table under "Differences" in the manual
+    aspects: tuple[Aspect, ...]
+    # Regular expressions, which must be found:
+    detail: str = ""
+    neo4j: str = ""  # in Neo4j's error message
+    graphdb: str = ""  # in GraphDB's error message
+    statement: str = ""  # in the statement, with values in place of parameters
+    # It must hold for each pair of unequal cells. Neo4j's is the first.
+    cells: Callable[[Any, Any], bool] | None = None
+    holds: Callable[[Difference], bool] | None = None
+
+    def covers(self, difference: Difference) -> bool:
+        first, second = difference.neo4j, difference.graphdb
+        if difference.aspect not in self.aspects or not (
+                re.search(self.detail, difference.detail) and re.search(self.neo4j, first.message)
+                and re.search(self.graphdb, second.message)
+                and re.search(self.statement, difference.statement.text)):
+            return False
+        if self.cells and not (len(first.rows) == len(second.rows) and all(
+                show(a) == show(b) or self.cells(a, b)
+                for rows in zip(first.rows, second.rows) for a, b in zip(*rows))):
+            return False
+        return not self.holds or self.holds(difference)
+
+
+def _close_durations(a: Any, b: Any) -> bool:
+    if not all(isinstance(each, Structure) and each.tag == DURATION for each in (a, b)):
+        return False
+    months, days, seconds, nanos = (x - y for x, y in zip(a.fields, b.fields))
+    return months == 0 and abs((days * 86_400 + seconds) * 10**9 + nanos) <= _NANOS_APART_MAX
+
+
+def _close_as_float32(a: Any, b: Any) -> bool:
+    return isinstance(a, float) and isinstance(b, float) and math.isclose(a, b, abs_tol=1e-6)
+
+
+def _same_floats_in_text(a: Any, b: Any) -> bool:
+    first, second = (re.sub(r"\d\.\d{15,}E-?\d+", lambda number: repr(float(number[0])), show(each))
+                     for each in (a, b))
+    return first == second
+
+
+def _saturated(a: Any, b: Any) -> bool:
+    """Tells whether Neo4j has cast a float that is no 64-bit integer as Java does."""
+    if isinstance(a, list) and isinstance(b, list):
+        return len(a) == len(b) and all(
+            show(x) == show(y) or _saturated(x, y) for x, y in zip(a, b))
+    return a in (0, 2**63 - 1, 2**63, -2**63) and (
+        b is None or (isinstance(b, float) and not abs(b) < 2**63))
+
+
+def _warns(difference: Difference) -> bool:
+    return any(code.endswith(".RefusedByNeo4j") for code in difference.graphdb.notifications)
+
+
+_ROWS, _REFUSED, _ERROR, _ACCEPTED = (
+    (Aspect.ROWS,), (Aspect.REFUSED,), (Aspect.ERROR,), (Aspect.ACCEPTED,))
+_NOTIFICATION = (Aspect.NOTIFICATION,)
+# After such an error of Neo4j, GraphDB goes on, and may fail for another reason.
+_NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
+
+RULES = [
+    Rule("Constraints", _NEO4J_FAILS, detail="^ConstraintValidationFailed", neo4j="already exists"),
+
+    Rule("Rounding", _ROWS, statement="duration", cells=_close_durations),
+    Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
+    Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
+    Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
+    Rule("Overflow", _REFUSED, graphdb=r"abs\(\) overflows|sum\(\) needs more|result of / needs"),
+    Rule("Overflow", _REFUSED, statement="epochSeconds: 9223372036854775807"),
+    Rule("Overflow", _ROWS, statement=r"(?=.*9\.223372036854776e18)(?=.*9223372036854775807)"),
+    Rule("Overflow", _ROWS, statement=r"toInteger|round\(", cells=_saturated),
+    Rule("Overflow", _ACCEPTED, neo4j="^integer, .*, is too large"),
+    Rule("Ranges", _ROWS, statement=r"^RETURN range\(",
+         cells=lambda a, b: isinstance(a, list) and len(a) == 1 and b == []),
+    Rule("Repeated hours", _ROWS, cells=lambda a, b: show(a).startswith(
+        "datetime('2024-10-27T02:") and show(a).replace("+02:00[", "+01:00[") == show(b)),
+    Rule("Repeated hours", _ROWS, statement=r"^RETURN duration\.\w+\(.*2024-10-27T02:30\+01"),
+    Rule("Zones with a prefix", (Aspect.ROWS, Aspect.ACCEPTED), statement=r"'(GMT|UTC)\+0"),
+    Rule("Years before 0", _ROWS, statement=r"truncate\('(millennium|century|decade)'.*-0001"),
+    Rule("Negative zero", _ROWS, statement=r"point\(|\(- ",
+         cells=lambda a, b: show(a).replace("-0.0", "0.0") == show(b).replace("-0.0", "0.0")),
+    Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
+    Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
+         graphdb="regular expression"),
+    Rule("Regular expressions", (Aspect.ROWS, Aspect.REFUSED), statement=r"=~.*\[\[:alpha:"),
+    Rule("Regular expressions", _ACCEPTED, neo4j="^Invalid Regex: Illegal repetition"),
+    Rule("Regular expressions", _ROWS, statement=r"[^ -~].* =~ .*\\\\[bB]"),
+    Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
+
+    Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), graphdb="can write only inside"),
+    Rule("Deleted elements", (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
+         statement="DELETE "),
+    Rule("Fields of dates", _REFUSED, graphdb="1 and 52, not 53|year must be an integer, not null"),
+
+    Rule("Warned statements", _ACCEPTED, holds=_warns),
+    Rule("Warned statements", _NOTIFICATION, detail="^RefusedByNeo4j only from GraphDB"),
+    Rule("Checks of types", _NEO4J_FAILS, detail="^SyntaxError", neo4j="^Type mismatch"),
+    Rule(UNUSED_ARGUMENTS, _REFUSED,
+         statement=r"substring\('', -|SKIP .* LIMIT -|vector\.similarity.*[( ]null[,)]"),
+    Rule(UNUSED_ARGUMENTS, _ACCEPTED, neo4j="not describing a valid point", statement="x: null"),
+    Rule("Null arguments", _NEO4J_FAILS,
+         neo4j=r"'range\(\)'.*NO_VALUE|^Invalid call sig.*NO_VALUE"),
+    Rule("Other arguments", _NEO4J_FAILS,
+         neo4j="Expected an integer between -2147483648|`trimCharacterString`|not a valid token|"
+               "^Unsupported unit: (DAY|Months|Days)$|^Unknown field: quarters"),
+    Rule("Temporal text", _NEO4J_FAILS, detail="^SyntaxError",
+         statement=r"\+01:00:30|timezone: '\+02(00)?'|P1\.5DT1H"),
+    Rule("Temporal text", _ACCEPTED, neo4j="offset do not match: 2024-03-31T02:"),
+    Rule("Mixed syntax", _NEO4J_FAILS, detail="^SyntaxError",
+         neo4j="^Mixing (label expression|variable-length)|not allowed in a MERGE clause"),
+    Rule("Internal errors", _NEO4J_FAILS, detail="^(ExecutionFailed|RuntimeUnsupportedError)",
+         neo4j=r"This must not happen|in the slot configuration|^Index \d+ out of bounds"),
+
+    Rule("Error codes", _ERROR, detail="^ExecutionFailed, (Argument|Type|ConstraintValid)"),
+    Rule("Error codes", _ERROR, detail="^SyntaxError, ArgumentError",
+         neo4j="not describing a valid point|must be a number in the range"),
+    Rule("Notifications", _NOTIFICATION,
+         detail="^(FeatureDeprecationWarning|UnboundedVariableLengthPattern) only from Neo4j"),
+    Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from Neo4j",
+         holds=lambda difference: difference.follows_write),
+    Rule("Query type", (Aspect.QUERY_TYPE,), detail="^r, r?w$", statement="false"),
+]
+
+
+def rule_for(difference: Difference) -> Rule | None:
+    return next((rule for rule in RULES if rule.covers(difference)), None)
