@@ -12,6 +12,9 @@ namespace {
 // Above any part of a valid duration, and far below the range of absl::int128.
 constexpr long double kNanosMax = 1e35L;
 
+// Below this, a double has a precision far finer than one unit.
+constexpr double kExactUnitsMax = 0x1p20;
+
 absl::Status TooLong() {
   return absl::InvalidArgumentError("the length of a duration is out of range");
 }
@@ -28,9 +31,15 @@ bool Fits(absl::int128 value) { return value >= INT64_MIN && value <= INT64_MAX;
 absl::StatusOr<Temporal> Scale(const Temporal& duration, long double factor, bool divides) {
   const bool whole = std::trunc(factor) == factor && std::fabs(factor) < kNanosMax;
   DurationSum sum = PartsOf(duration);
-  for (absl::int128* part : {&sum.months, &sum.days, &sum.time}) {
-    const auto before = static_cast<long double>(*part);
-    const long double after = divides ? before / factor : before * factor;
+  for (const DurationUnit& unit : {kMonthUnit, kDayUnit, kSecondUnit}) {
+    absl::int128* const part = &(sum.*unit.part);
+    const auto nanos = static_cast<long double>(unit.nanos);
+    const long double before = static_cast<long double>(*part) / nanos;
+    // Rounded to a double, one month divided by 0.1 is ten months, and not slightly less.
+    const long double units = divides ? before / factor : before * factor;
+    const auto rounded = static_cast<double>(units);
+    const bool is_whole = std::trunc(rounded) == rounded && std::fabs(rounded) < kExactUnitsMax;
+    const long double after = (is_whole ? rounded : units) * nanos;
     if (!(std::fabs(after) < kNanosMax)) return TooLong();
     if (whole) {
       *part = divides ? *part / absl::int128(factor) : *part * absl::int128(factor);

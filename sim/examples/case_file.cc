@@ -65,6 +65,11 @@ class CaseParser {
     if (absl::ConsumePrefix(&expected, "!")) {
       if (!error_.has_value()) return Malformed("an 'error' line must precede this line");
       step.error = *error_;
+      if (absl::ConsumePrefix(&expected, "Neo.")) {
+        const Halves words = SplitAt(expected, " ");
+        step.error.bolt_code = std::string(words.first);
+        expected = words.second;
+      }
     }
     step.expected = std::string(expected);
     if (absl::StrContains(">+~", question[0])) return Statement(question, indented, step);

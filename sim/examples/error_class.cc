@@ -82,7 +82,7 @@ std::optional<ErrorClass> FindErrorClass(absl::string_view type, absl::string_vi
                       std::string(detail),
                       row.reason,
                       row.code,
-                      row.bolt_code,
+                      std::string(row.bolt_code),
                       row.gql_status,
                       row.gql_cause};
   }

@@ -19,7 +19,7 @@ struct ErrorClass {
   std::string detail;
   v1::ErrorReason reason = v1::REASON_NONE;
   absl::StatusCode code = absl::StatusCode::kOk;
-  absl::string_view bolt_code;  // after "Neo."
+  std::string bolt_code;  // after "Neo."
   absl::string_view gql_status;
   absl::string_view gql_cause;
 };

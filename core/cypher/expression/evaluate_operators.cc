@@ -162,7 +162,9 @@ Result Arithmetic(Op op, const Datum& left, const Datum& right, EvalContext& con
   if (op == Op::kAdd && text) return ConcatenateText(left, right, context);
   if (auto value = TemporalArithmetic(op, left, right)) {
     GRAPHDB_RETURN_IF_ERROR(Reserve(context, kValueOverheadBytes + sizeof(graph::Temporal)));
-    return TemporalResult(*std::move(value));
+    Result result = TemporalResult(*std::move(value));
+    if (result.ok()) return result;
+    return WithNeo4jCode(result.status(), "ClientError.Statement.ArithmeticError");
   }
   return RuntimeError("TypeError", "InvalidArgumentType",
                       absl::StrCat("'", OpText(op), "' can't join ", WithArticle(left.kind()),
