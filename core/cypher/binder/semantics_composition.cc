@@ -13,6 +13,11 @@ namespace {
 // Puts UNWIND rows AS row WITH row[0] AS a, row[1] AS b before the clauses of `part`.
 void PrependUnwinding(const std::vector<std::string>& names, SingleQuery& part) {
   const uint32_t begin = part.clauses.front().begin;
+  // As in Neo4j, a UNION in braces that is itself such a part runs for each row.
+  auto* const nested = std::get_if<SubqueryClause>(&part.clauses.front().body);
+  if (nested != nullptr && nested->role == SubqueryClause::Role::kAllRows) {
+    nested->role = SubqueryClause::Role::kEachRow;
+  }
   UnwindClause unwind;
   unwind.list = MakeExpr(ExprKind::kVariable, begin, std::string(kRowsVariable));
   unwind.variable = HiddenName("row");
