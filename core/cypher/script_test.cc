@@ -17,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -122,6 +123,9 @@ std::string Play(MemoryGraph& graph, const Block& block, uint32_t batch_rows = 0
   Settings settings = ReadSettings(block.settings);
   Random random(1);
   settings.options.execute.random = &random;
+  if (!graph.indexes.empty()) {
+    settings.options.execute.catalog = std::make_shared<graph::Catalog>(graph.Catalog());
+  }
   if (batch_rows > 0) {
     settings.options.prepare.limits.batch_rows = batch_rows;
     settings.options.execute.limits.batch_rows = batch_rows;
