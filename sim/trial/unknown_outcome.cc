@@ -21,6 +21,14 @@ struct Repeatability {
   std::set<std::string> properties = {};  // that it changes again
 };
 
+// By adding, appending or negating.
+bool MayBeComputed(const graph::Value& from, const graph::Value& to) {
+  if (to.is_string()) {
+    return from.is_string() && !from.string().empty() && to.string().starts_with(from.string());
+  }
+  return to.is_number() || to.is_list() || to.is_boolean();
+}
+
 // Runs a committed transaction a second time, a moment after the first.
 class Repetition {
  public:
@@ -100,7 +108,7 @@ class Repetition {
     return false;
   }
 
-  // A number or a list that it reads and then overwrites. The application's own repetition would
+  // A property that it reads and then overwrites. The application's own repetition would
   // read the new value, and might send another parameter.
   std::optional<std::string> FindComputedValue() {
     constexpr int kExaminedMax = 16;
@@ -111,7 +119,8 @@ class Repetition {
     for (const auto& [ref, change] : first_.changes) {
       for (const std::string& key : ChangedProperties(change)) {
         const graph::Value value = PropertyOf(change.after, key);
-        if (!(value.is_number() || value.is_list()) || IsPresentTime(value, sent.unix_ms) ||
+        if (!MayBeComputed(PropertyOf(change.before, key), value) ||
+            IsPresentTime(value, sent.unix_ms) ||
             absl::c_linear_search(given_.ignored_properties, key)) {
           continue;
         }
