@@ -1,5 +1,6 @@
 """Runs cypher-shell with scripts, and compares its output with what it prints for Neo4j."""
 
+import itertools
 import re
 import subprocess
 
@@ -53,11 +54,11 @@ def _expect_match(result: subprocess.CompletedProcess[str], pattern: str) -> Non
 def _table(output: str, column: str) -> list[dict[str, str]]:
     """Returns the rows of the first table that has the column."""
     lines = [[cell.strip() for cell in line.strip("|").split(" | ")]
-             for line in output.splitlines() if line.startswith("| ")]
+             for line in output.splitlines() if line.startswith("| ") and "+--" not in line]
     for start, heading in enumerate(lines):
         if column in heading:
-            return [dict(zip(heading, cells)) for cells in lines[start + 1:]
-                    if len(cells) == len(heading)]
+            rows = itertools.takewhile(lambda cells: len(cells) == len(heading), lines[start + 1:])
+            return [dict(zip(heading, cells)) for cells in rows]
     raise Failure(f"no table has the column {column}:\n{output}")
 
 
@@ -72,7 +73,9 @@ def check(target: Target) -> None:
     _expect_match(result, "Added 2 nodes, Created 1 relationships, Set 1 properties, Added 1 label")
     operators = _table(result.stdout, "DB Hits")
     expect_equal("the rows of the last operator", operators[0].get("Rows"), "2")
-    expect_equal("some operator has hits", any(int(op["DB Hits"] or 0) for op in operators), True)
+    # The number of hits depends on the server and on its caches.
+    expect_equal("the sum of the operators' hits", str(sum(int(op["DB Hits"]) for op in operators)),
+                 _table(result.stdout, "DbHits")[0]["DbHits"])
     expect_equal(f"the exit status of :sysinfo, with {result.stderr!r}", result.returncode, 0)
     databases = {(row["Name"], row["Status"]) for row in _table(result.stdout, "Status")}
     expect_equal("the databases", databases, {('"neo4j"', '"online"'), ('"system"', '"online"')})

@@ -30,7 +30,7 @@ class Extractor(MockLLM):
     def complete(self, prompt, formatted=False, **options):
         passage = re.search(r"Passage (\d+) of", prompt)
         return CompletionResponse(
-            text=f"(Part {passage[1]}, precedes, Part {int(passage[1]) + 1})" if passage else "")
+            text=f"(Part {passage[1]}, precedes, Part {int(passage[1]) + 1})" if passage else "?")
 
 
 Settings.embed_model = Embedder()
