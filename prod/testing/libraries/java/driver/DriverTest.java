@@ -47,7 +47,9 @@ class DriverTest {
 
   @BeforeEach
   void emptyTheGraph() {
-    run("MATCH (n) DETACH DELETE n");
+    try (var session = DRIVER.session()) {
+      session.run("MATCH (n) CALL (n) { DETACH DELETE n } IN TRANSACTIONS").consume();
+    }
   }
 
   @AfterAll
@@ -150,7 +152,8 @@ class DriverTest {
   @Test
   void showsTheMetadataOfATransaction() {
     var config = TransactionConfig.builder().withMetadata(Map.of("job", "audit")).build();
-    String show = "SHOW TRANSACTIONS YIELD metaData WHERE metaData.job IS NOT NULL RETURN metaData";
+    // GraphDB lists the transaction and its statement separately (docs/developing/bolt.md).
+    String show = "SHOW TRANSACTIONS YIELD metaData AS m WHERE m.job IS NOT NULL RETURN DISTINCT m";
     try (var session = DRIVER.session(); var transaction = session.beginTransaction(config)) {
       assertEquals(Map.of("job", "audit"), transaction.run(show).single().get(0).asMap());
       transaction.run("CALL tx.setMetaData({job: 'repair'})").consume();
@@ -216,7 +219,7 @@ class DriverTest {
   }
 
   @Test
-  void storesAllEmbeddingsWithOneStatement() {
+  void storesAndDeletesAllEmbeddingsWithOneStatementEach() {
     List<double[]> embeddings = IntStream.range(0, SIZE)
         .mapToObj(i -> new Random(i).doubles(DIMENSIONS).toArray()).toList();
     run("UNWIND range(0, size($all) - 1) AS i CREATE (:Chunk {i: i, embedding: $all[i]})",
@@ -225,6 +228,7 @@ class DriverTest {
     Value last = value("MATCH (c:Chunk {i: " + (SIZE - 1) + "}) RETURN c.embedding");
     assertArrayEquals(embeddings.get(SIZE - 1),
         last.asList(Value::asDouble).stream().mapToDouble(Double::doubleValue).toArray());
+    assertEquals(SIZE, run("MATCH (n) DETACH DELETE n").summary().counters().nodesDeleted());
   }
 
   @Test
