@@ -37,11 +37,15 @@ class Servers:
         """Only one object may do this, and run cases that have a graph."""
         for name in graphs.SCHEMA:
             self._require(_drop(name))
-        # Neo4j warns of a name only if it has never stored it, so a case would otherwise depend
-        # on those before it.
+        # A server does not warn of a name that it has once stored or found, so a case would
+        # otherwise depend on those before it.
         node = graphs.Node(list(graphs.LABELS), {key: 0 for key in ("id", *graphs.PROPERTIES)})
         self._load(graphs.Graph((node,), tuple(
             graphs.Relationship(node, name, node, {}) for name in graphs.TYPES)), frozenset())
+        for pattern in (*(f"(:{label})" for label in node.labels),
+                        *(f"()-[:{name}]->()" for name in graphs.TYPES),
+                        *(f"({{{key}: 0}})" for key in node.properties)):
+            self._require(f"MATCH {pattern} RETURN 1")
 
     def run(self, case: Case) -> list[Outcome]:
         """Ends the case at the first step that fails on either server. May raise TooManyRows."""

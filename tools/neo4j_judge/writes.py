@@ -5,6 +5,7 @@ if one row reads what another has written.
 """
 
 import dataclasses
+import re
 
 from tools.neo4j_judge import reads
 from tools.neo4j_judge.grammar import Drawing, Grammar, table
@@ -52,9 +53,10 @@ batches:
   IN TRANSACTIONS OF 1 ROW ON ERROR CONTINUE ;; IN TRANSACTIONS OF 2 ROWS ON ERROR BREAK
 """)
 GRAMMAR = Grammar({**reads.TEMPLATES, **_TEMPLATES}, reads.VALUES, null_share=0.02)
-# Neo4j refuses subquery expressions in MERGE.
+_PATTERN = re.compile(r"MATCH |@arrow|\)-\[")
+# In MERGE, Neo4j refuses subquery expressions, and its patterns see the writes of earlier rows.
 _MERGE_GRAMMAR = dataclasses.replace(GRAMMAR, templates={
-    kind: [each for each in templates if not each.startswith(("COUNT {", "EXISTS {", "COLLECT {"))]
+    kind: [each for each in templates if not _PATTERN.search(each)]
     for kind, templates in GRAMMAR.templates.items()})
 _SOURCES = {"source": {"a": "Node"}, "pair": {"a": "Node", "b": "Node"},
             "triple": {"a": "Node", "r": "Rel", "b": "Node"}}
