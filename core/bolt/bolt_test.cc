@@ -14,8 +14,8 @@ std::string Hex(absl::string_view digits) { return absl::HexStringToBytes(digits
 
 TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
   for (const char* message :
-       {"", "b110", "b110d6ffffffff", "b110d2ffffffff", "b110daffffffff", "b11081ff", "b110a10101",
-        "b110c7", "b0100f", "b110b14401ff", "b110b144cb7fffffffffffffff", "b110b34e0190a0"}) {
+       {"", "b110", "b110d6ffffffff", "b110d2ffffffff", "b110daffffffff", "b110a10101", "b110c7",
+        "b0100f", "b110b14401ff", "b110b144cb7fffffffffffffff", "b110b34e0190a0"}) {
     EXPECT_FALSE(Decode(Hex(message)).ok()) << message;
   }
   const auto nested = [](size_t depth) { return Hex("b110") + std::string(depth, '\x91') + '\1'; };
@@ -23,6 +23,10 @@ TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
   EXPECT_THAT(Decode(nested(1'000'000)).status().ToString(), HasSubstr("bolt.nesting_max"));
   const std::string many = Hex("b110d600400000") + std::string(4u << 20, '\1');
   EXPECT_THAT(Decode(many, 1000).status().ToString(), HasSubstr("bolt.values_max"));
+}
+
+TEST(PackStreamTest, ReplacesInvalidUtf8) {
+  EXPECT_EQ(Decode(Hex("b11081ff")).value().fields.at(0).string_value(), Hex("efbfbd"));
 }
 
 TEST(PackStreamTest, Bolt44CountsTheSecondsOfADateTimeInItsOwnZone) {
