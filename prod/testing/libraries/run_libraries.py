@@ -28,13 +28,15 @@ _ERRORS = (Failure, subprocess.TimeoutExpired)
 Outcome = tuple[str, str]
 
 
-def _attempt(name: str, check: Check, target: Target) -> Outcome:
+def _attempt(name: str, check: Check, target: Target, cluster: Cluster | None = None) -> Outcome:
     print(f"== {name}", flush=True)
     try:
         target.empty()
         check.run(target)
     except _ERRORS as error:
         print(error, flush=True)
+        if cluster:
+            cluster.print_logs()
         return name, f"FAILED: {error}"
     return name, "passed"
 
@@ -63,13 +65,13 @@ def _on_three_nodes(name: str, options: argparse.Namespace) -> Iterator[Outcome]
         cluster.start()
         target = Target(bolts[cluster.nodes[0].name], Path(folder, "home"), options.size, False,
                         check.statement_checks)
-        yield _attempt(name, check, target)
+        yield _attempt(name, check, target, cluster)
         if check.with_a_node_down and not options.no_kill:
             target.empty()
             cluster.nodes[2].kill()
             cluster.cli("exec", "CREATE (:Marker)")
             yield _attempt(f"{name}, one node down", check,
-                           dataclasses.replace(target, size=_SIZE_MIN))
+                           dataclasses.replace(target, size=_SIZE_MIN), cluster)
 
 
 def _on_graphdb(options: argparse.Namespace) -> Iterator[Outcome]:
