@@ -2,6 +2,7 @@
 
 import dataclasses
 import math
+import operator
 import re
 from typing import Any, Callable
 
@@ -13,6 +14,7 @@ MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
 _NANOS_APART_MAX = 1000
+_NANOS_OF_FIELDS = (2_629_746 * 10**9, 86_400 * 10**9, 10**9, 1)  # a month has its average length
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,8 +48,8 @@ class Rule:
 def _close_durations(a: Any, b: Any) -> bool:
     if not all(isinstance(each, Structure) and each.tag == DURATION for each in (a, b)):
         return False
-    months, days, seconds, nanos = (x - y for x, y in zip(a.fields, b.fields))
-    return months == 0 and abs((days * 86_400 + seconds) * 10**9 + nanos) <= _NANOS_APART_MAX
+    first, second = (sum(map(operator.mul, each.fields, _NANOS_OF_FIELDS)) for each in (a, b))
+    return math.isclose(first, second, rel_tol=1e-15, abs_tol=_NANOS_APART_MAX)
 
 
 def _close_as_float32(a: Any, b: Any) -> bool:
@@ -82,7 +84,8 @@ _NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
 RULES = [
     Rule("Constraints", _NEO4J_FAILS, detail="^ConstraintValidationFailed", neo4j="already exists"),
 
-    Rule("Rounding", _ROWS, statement="duration", cells=_close_durations),
+    Rule("Rounding", _ROWS, statement=r"[*/] duration|duration.* [*/] |duration\(.*\d\.\d|avg\(",
+         cells=_close_durations),
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
@@ -103,6 +106,9 @@ RULES = [
     Rule("Fractions of a second", _ROWS, statement=r"truncate\('microsecond'.*\{millisecond: "),
     Rule("Negative zero", _ROWS, statement=r"point\(|\(- ",
          cells=lambda a, b: show(a).replace("-0.0", "0.0") == show(b).replace("-0.0", "0.0")),
+    Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
+    Rule("Empty delimiters", _ROWS, statement=r"split\(.*\['b', '', 'a'\]"),
+    Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
          graphdb="regular expression"),
@@ -114,6 +120,7 @@ RULES = [
     Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), graphdb="can write only inside"),
     Rule("Deleted elements", (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
          statement="DELETE "),
+    Rule("Division of a duration", _REFUSED, graphdb="duration cannot be divided by zero"),
     Rule("Fields of dates", _REFUSED, graphdb="1 and 52, not 53|year must be an integer, not null"),
 
     Rule("Warned statements", _ACCEPTED, holds=_warns),
@@ -138,6 +145,14 @@ RULES = [
     Rule("Error codes", _ERROR, detail="^ExecutionFailed, (Argument|Type|ConstraintValid)"),
     Rule("Error codes", _ERROR, detail="^SyntaxError, ArgumentError",
          neo4j="not describing a valid point|must be a number in the range"),
+    Rule("Other error codes", _ERROR, detail="^ArithmeticError, Argu", graphdb="a duration cannot"),
+    Rule("Other error codes", _ERROR, detail="^ArgumentError, Type", graphdb="a list with null"),
+    Rule("Other error codes", _ERROR, detail="^ArgumentError, Syntax",
+         neo4j="^Zone offset hours not in|^Timezone and offset do not match"),
+    Rule("Other error codes", _ERROR, detail="^(Syntax|Type)Error, Argu", statement="truncate",
+         graphdb="unknown time zone|an offset must be"),
+    Rule("Counters", (Aspect.COUNTERS,), detail="properties-set",
+         statement=r"\b(\w+)(?:\.|\[')(\w+)(?:'\])? = [^,]*, \1(?:\.|\[')\2\b"),
     Rule("Notifications", _NOTIFICATION,
          detail="^(FeatureDeprecationWarning|UnboundedVariableLengthPattern|"
                 "SubqueryVariableShadowing) only from Neo4j"),
