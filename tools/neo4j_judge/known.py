@@ -145,7 +145,6 @@ RULES = [
     Rule("Error codes", _ERROR, detail="^ExecutionFailed, (Argument|Type|ConstraintValid)"),
     Rule("Error codes", _ERROR, detail="^SyntaxError, ArgumentError",
          neo4j="not describing a valid point|must be a number in the range"),
-    Rule("Other error codes", _ERROR, detail="^ArithmeticError, Argu", graphdb="a duration cannot"),
     Rule("Other error codes", _ERROR, detail="^ArgumentError, Type", graphdb="a list with null"),
     Rule("Other error codes", _ERROR, detail="^ArgumentError, Syntax",
          neo4j="^Zone offset hours not in|^Timezone and offset do not match"),
