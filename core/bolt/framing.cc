@@ -47,7 +47,7 @@ absl::StatusOr<std::optional<std::string>> Dechunker::Take(absl::string_view* in
     // An empty chunk between two messages only keeps the connection alive.
     if (chunk_left_ > 0 || message_bytes_ == 0) continue;
     const size_t bytes = std::exchange(message_bytes_, 0);
-    const absl::Status refusal = std::exchange(refusal_, {});
+    absl::Status refusal = std::exchange(refusal_, {});
     if (bytes <= kMessageBytesMax && !refusal.ok()) return refusal;
     if (bytes <= kMessageBytesMax) return std::optional(std::exchange(message_, {}));
     return absl::ResourceExhaustedError(
