@@ -141,7 +141,9 @@ class PlanRunner {
       : plan_(plan),
         sink_(sink),
         context_(transaction, parameters, plan.is_write() && !plan.has_inner_transactions(),
-                 std::move(options)) {}
+                 std::move(options)) {
+    if (context_.nesting() == 0) context_.CountRecordsAlone();
+  }
 
   txn::AsyncOr<QuerySummary> Run() {
     if (plan_.explain()) {

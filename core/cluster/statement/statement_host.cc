@@ -1,6 +1,5 @@
 #include "core/cluster/statement/statement_host.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/cover.h"
@@ -13,11 +12,9 @@ namespace {
 // A statement moves to a worker after a read that is too large to be answered on the loop.
 constexpr size_t kElementsPerStep = 16;
 constexpr size_t kLargeParameterBytes = 8u << 20;
-constexpr size_t kAllowancePerParameterByte = 32;
-constexpr size_t kHoldersOfWrittenValues = 3;
+constexpr size_t kAllowancePerParameterByte = 4;
 
-// Each operator counts the values in its rows as its own, although the operators share them. A
-// write of several clauses thus counts its parameters, and the elements made of them, many times.
+// The records that a write makes of its parameters are larger than those, and may replace others.
 size_t AllowanceFor(const cypher::DatumMap& parameters) {
   size_t bytes = 0;
   for (const auto& [name, value] : parameters) bytes += value.MemoryBytes();
@@ -41,8 +38,8 @@ cypher::ExecuteOptions StatementHost::BeginExecution() {
   notifications_ = Notifications();
   cypher::ExecuteOptions options;
   options.host = this;
-  allowance_ = AllowanceFor(inputs_->parameters);
-  options.limits.memory_bytes_max = statement_.options().statement_memory_bytes + allowance_;
+  options.limits.memory_bytes_max =
+      statement_.options().statement_memory_bytes + AllowanceFor(inputs_->parameters);
   options.limits.batch_rows = tuning().batch_rows;
   options.limits.yield_rows = tuning().yield_rows;
   options.limits.task_rows = tuning().task_rows;
@@ -115,9 +112,7 @@ absl::Status StatementHost::GiveWay(cypher::ParallelTask* task) {
 }
 
 absl::Status StatementHost::HoldMemory(size_t bytes) {
-  const size_t shared = inputs_->plan->is_write() ? std::min(bytes, allowance_) : 0;
-  return statement_.memory().Hold(Reservation::Part::kOperators,
-                                  bytes - shared + shared / kHoldersOfWrittenValues);
+  return statement_.memory().Hold(Reservation::Part::kOperators, bytes);
 }
 
 std::optional<uint64_t> StatementHost::WorkAllowance() {

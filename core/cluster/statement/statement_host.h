@@ -80,7 +80,6 @@ class StatementHost : public cypher::ExecutionHost {
   WorkerSpillSpace spill_{statement_};
   std::optional<size_t> held_bytes_;
   bool discarded_ = false;
-  size_t allowance_ = 0;  // what its operators may count beyond query.statement_memory
 };
 
 }  // namespace graphdb::cluster::statement

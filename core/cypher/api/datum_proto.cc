@@ -170,6 +170,7 @@ absl::StatusOr<DatumMap> ParametersFromProto(const v1::MapValue& map, uint32_t n
   DatumMap parameters;
   for (const v1::MapEntry& entry : map.entries()) {
     GRAPHDB_ASSIGN_OR_RETURN(Datum datum, FromProto(entry.value(), nesting_depth_max));
+    datum.MarkKeptByStatement();
     parameters[entry.key()] = std::move(datum);
   }
   return parameters;

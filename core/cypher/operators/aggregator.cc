@@ -259,7 +259,7 @@ class Extreme {
   absl::Status Offer(Datum value, MemoryCharge& charge) {
     if (!best_.is_null() && !Beats(OrderCompare(value, best_), 0)) return absl::OkStatus();
     best_ = std::move(value);
-    const size_t bytes = best_.MemoryBytes();
+    const size_t bytes = best_.HeldBytes();
     if (bytes <= charged_) return absl::OkStatus();
     return charge.Add(bytes - std::exchange(charged_, bytes));
   }
@@ -287,7 +287,7 @@ class Collect {
  public:
   absl::Status Add(const AggregatedRows& rows, size_t row, MemoryCharge& charge) {
     if (rows.args[0]->IsNull(row)) return absl::OkStatus();
-    const size_t bytes = sizeof(Datum) + values_.emplace_back(rows.args[0]->At(row)).MemoryBytes();
+    const size_t bytes = sizeof(Datum) + values_.emplace_back(rows.args[0]->At(row)).HeldBytes();
     bytes_ += bytes;
     return charge.Add(bytes);
   }

@@ -105,7 +105,7 @@ class Apply : public ColumnOperator {
     transient.Clear();
     size_t bytes = found.rows * sizeof(Datum);
     for (size_t i = 0; i < found.rows; ++i) {
-      bytes += lists[run.RowOf(found, i)].emplace_back(items.At(i)).MemoryBytes();
+      bytes += lists[run.RowOf(found, i)].emplace_back(items.At(i)).HeldBytes();
     }
     co_return charge_.Add(bytes);
   }
@@ -240,7 +240,7 @@ class ApplyRowByRow : public Operator {
       if (more) rows += static_cast<int64_t>(batch.rows());
       for (size_t k = 0; more && collects && k < batch.rows(); ++k) {
         const Datum& item = items.emplace_back(std::move(batch.row(k)[0]));
-        GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Datum) + item.MemoryBytes()));
+        GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(sizeof(Datum) + item.HeldBytes()));
       }
     }
     if (collects) co_return Datum::List(std::move(items));

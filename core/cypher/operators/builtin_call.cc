@@ -28,7 +28,7 @@ constexpr size_t kTextBytesPerRow = 4;  // planning counts as work
 
 size_t BytesOf(const DatumList& row) {
   size_t bytes = kValueOverheadBytes + row.size() * sizeof(Datum);
-  for (const Datum& value : row) bytes += value.MemoryBytes();
+  for (const Datum& value : row) bytes += value.HeldBytes();
   return bytes;
 }
 

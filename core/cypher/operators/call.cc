@@ -71,7 +71,7 @@ class Caller {
     size_t bytes = (batch.rows() - first_row) * batch.width() * sizeof(Datum);
     for (size_t i = first_row; i < batch.rows(); ++i) {
       for (const CallClause::Yield& yield : plan_.call->yields)
-        bytes += batch.row(i)[yield.slot].MemoryBytes();
+        bytes += batch.row(i)[yield.slot].HeldBytes();
     }
     return bytes;
   }

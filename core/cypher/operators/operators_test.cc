@@ -277,6 +277,29 @@ TEST_F(OperatorsTest, RowsAreNotChargedForTheListThatTheyShare) {
             "5000");
 }
 
+TEST_F(OperatorsTest, AWriteCountsEachElementOnceAndItsParametersNot) {
+  // The lists take 5 MB as a parameter, and 8 MB as properties.
+  DatumList rows;
+  for (int i = 0; i < 200; ++i) {
+    rows.push_back(Datum::Map(
+        {{"i", Datum::Integer(i)}, {"v", Datum::List(DatumList(1000, Datum::Float(0.5)))}}));
+  }
+  (options_.parameters["rows"] = Datum::List(std::move(rows))).MarkKeptByStatement();
+  const auto fits = [this](size_t megabytes, absl::string_view text) {
+    options_.execute.limits.memory_bytes_max = megabytes << 20;
+    return RunQuery(graph_, text, options_).ok();
+  };
+  const char* const insert =
+      "UNWIND $rows AS row MERGE (n:E {i: row.i}) SET n.v = row.v WITH n, row SET n:F "
+      "WITH n, row CREATE (n)-[:T]->(:Other) WITH collect(n) AS all RETURN size(all)";
+  const char* const link = "MATCH (:Other)<-[:T]-(n) SET n.linked = true";
+  const char* const remove = "MATCH (n:E) WITH n ORDER BY n.i SET n.i = 0 DETACH DELETE n";
+  for (const char* text : {insert, link, remove}) {
+    EXPECT_FALSE(fits(7, text)) << text;
+    EXPECT_TRUE(fits(10, text)) << text;
+  }
+}
+
 TEST_F(OperatorsTest, AQuantifiedPathNeedsMemoryInProportionToItsLength) {
   Run("UNWIND range(0, 3000) AS i CREATE (n:N {i: i}) WITH collect(n) AS chain "
       "UNWIND range(1, 3000) AS i WITH chain[i - 1] AS a, chain[i] AS b CREATE (a)-[:T]->(b)");

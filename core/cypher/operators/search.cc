@@ -328,7 +328,7 @@ class SearchOperator : public Operator {
         found.key = std::move(key->bytes);
       }
       found.element = ValueOf(context_.Adopt(std::move(element)));
-      bytes += sizeof(Found) + found.element.MemoryBytes();
+      bytes += sizeof(Found) + found.element.HeldBytes();
       found_.push_back(std::move(found));
     }
     return found_charge_.Add(bytes);

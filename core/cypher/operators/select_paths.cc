@@ -51,7 +51,7 @@ class SelectPaths : public Operator {
 
   static size_t BytesOf(const DatumList& row) {
     size_t bytes = row.size() * sizeof(Datum);
-    for (const Datum& value : row) bytes += value.MemoryBytes();
+    for (const Datum& value : row) bytes += value.HeldBytes();
     return bytes;
   }
 

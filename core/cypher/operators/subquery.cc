@@ -99,7 +99,7 @@ class Foreach : public EagerOperator {
                                 co_await ListOf(context_, *plan_.loop->list, row));
     if (list.is_null()) co_return absl::OkStatus();
     MemoryCharge charge(context_);
-    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.MemoryBytes()));
+    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.HeldBytes()));
     for (const Datum& item : list.list()) {
       Batch one(plan_.width);
       one.Add(row)[plan_.loop->slot] = item;
@@ -122,7 +122,7 @@ class Reduce : public Operator {
     for (size_t i = 0; more && i < out->rows(); ++i) {
       Datum& result = out->row(i)[plan_.reduce->result_slot];
       GRAPHDB_CO_ASSIGN_OR_RETURN(result, co_await Fold(out->row(i)));
-      GRAPHDB_CO_RETURN_IF_ERROR(results_.Add(result.MemoryBytes()));
+      GRAPHDB_CO_RETURN_IF_ERROR(results_.Add(result.HeldBytes()));
     }
     co_return more;
   }
@@ -136,7 +136,7 @@ class Reduce : public Operator {
     if (list.is_null()) co_return list;
     for (const Datum& item : list.list()) {
       MemoryCharge charge(context_);
-      GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.MemoryBytes() + sum.MemoryBytes()));
+      GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.HeldBytes() + sum.HeldBytes()));
       Batch one(plan_.width);
       one.Add(row)[reduce.slot] = item;
       one.row(0)[reduce.slot2] = std::move(sum);
@@ -184,7 +184,7 @@ Task<absl::Status> SubqueryRun::AddAll(MemoryCharge& charge, std::vector<Batch>*
       }
       const Datum* const row = out->back().Add(rows.row(i));
       for (const auto& [column, slot] : plan_.outputs) {
-        GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(row[slot].MemoryBytes()));
+        GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(row[slot].HeldBytes()));
       }
     }
   }

@@ -21,7 +21,7 @@ class UnwoundItems {
   bool empty() const { return empty_; }
   // Requires that it is not empty.
   Datum Take();
-  size_t MemoryBytes() const { return list_.MemoryBytes(); }
+  size_t MemoryBytes() const { return list_.HeldBytes(); }
 
  private:
   static UnwoundItems OfRange(int64_t start, int64_t end, int64_t step);

@@ -134,6 +134,7 @@ class Delete : public EagerOperator {
     const absl::Status deleted =
         (co_await context_.transaction().DeleteRelationship(record->relationship)).status();
     record->relationship.properties.clear();
+    context_.Recount(Datum::Relationship(record));
     co_return deleted;
   }
 
@@ -170,6 +171,7 @@ class Delete : public EagerOperator {
       node->deleted = true;
       node->node.labels.clear();
       node->node.properties.clear();
+      context_.Recount(Datum::Node(node));
       ++context_.counters.nodes_deleted;
       GRAPHDB_CO_RETURN_IF_ERROR((co_await context_.transaction().DeleteNode(id)).status());
     }

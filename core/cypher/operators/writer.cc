@@ -353,10 +353,12 @@ Task<absl::Status> Writer::Flush() {
   unflushed_.Clear();
   for (const auto& [id, node] : dirty_nodes_) {
     if (node->deleted) continue;
+    context_.Recount(Datum::Node(node));
     GRAPHDB_CO_RETURN_IF_ERROR((co_await context_.transaction().UpdateNode(node->node)).status());
   }
   for (const auto& [id, record] : dirty_relationships_) {
     if (record->deleted) continue;
+    context_.Recount(Datum::Relationship(record));
     GRAPHDB_CO_RETURN_IF_ERROR(
         (co_await context_.transaction().UpdateRelationship(record->relationship)).status());
   }

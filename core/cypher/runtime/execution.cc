@@ -50,6 +50,10 @@ absl::Status Decode(NodeRecord& record) {
   return absl::OkStatus();
 }
 
+size_t& CountedBytes(const Datum& element) {
+  return element.is_node() ? element.node()->counted_bytes : element.relationship()->counted_bytes;
+}
+
 }  // namespace
 
 Datum* Batch::Add() {
@@ -80,7 +84,7 @@ size_t Batch::MemoryBytes(const Batch* before) const {
   for (size_t i = 0; i < rows_; above = row(i++)) {
     for (size_t slot = 0; slot < width_; ++slot) {
       if (above == nullptr || !row(i)[slot].SharesWith(above[slot]))
-        total += row(i)[slot].MemoryBytes();
+        total += row(i)[slot].HeldBytes();
     }
   }
   return total;
@@ -163,6 +167,20 @@ void ExecutionContext::Keep(size_t bytes) {
   memory_peak_ = std::max(memory_peak_, memory_used_);
 }
 
+void ExecutionContext::KeepInterned(const Datum& element) {
+  const size_t bytes = element.MemoryBytes();
+  Keep(kRecordBytes + bytes);
+  if (counts_records_alone_) CountedBytes(element) = bytes;
+}
+
+void ExecutionContext::Recount(const Datum& element) {
+  size_t& counted = CountedBytes(element);
+  if (counted == 0) return;
+  Release(counted);
+  counted = element.MemoryBytes();
+  Keep(counted);
+}
+
 NodeRef ExecutionContext::NodeById(ElementId id) {
   if (writes_) {
     if (NodeRef* known = nodes_.Find(id.value())) return *known;
@@ -171,7 +189,7 @@ NodeRef ExecutionContext::NodeById(ElementId id) {
   record->node.id = id;
   record->fetched = false;
   if (writes_) nodes_.Insert(id.value(), record);
-  if (writes_) Keep(kRecordBytes);
+  if (writes_) KeepInterned(Datum::Node(record));
   return record;
 }
 
@@ -188,6 +206,7 @@ NodeRef ExecutionContext::Adopt(graph::Node node) {
       if (!(*known)->fetched && !(*known)->deleted) {
         (*known)->node = std::move(node);
         (*known)->fetched = true;
+        Recount(Datum::Node(*known));
       }
       return *known;
     }
@@ -196,7 +215,7 @@ NodeRef ExecutionContext::Adopt(graph::Node node) {
   const uint64_t id = node.id.value();
   record->node = std::move(node);
   if (writes_) nodes_.Insert(id, record);
-  if (writes_) Keep(kRecordBytes + Datum::Node(record).MemoryBytes());
+  if (writes_) KeepInterned(Datum::Node(record));
   return record;
 }
 
@@ -208,7 +227,7 @@ RelationshipRef ExecutionContext::Adopt(graph::Relationship relationship) {
   auto record = std::make_shared<RelationshipRecord>();
   record->relationship = std::move(relationship);
   if (writes_) relationships_.Insert(id, record);
-  if (writes_) Keep(kRecordBytes + Datum::Relationship(record).MemoryBytes());
+  if (writes_) KeepInterned(Datum::Relationship(record));
   return record;
 }
 
@@ -232,6 +251,7 @@ Task<absl::Status> ExecutionContext::FetchWanted() {
     const bool decodes =
         writes_ || node->wanted_whole || node->stored.size() > kUndecodedBytesMax();
     if (decodes && !node->fetched) GRAPHDB_CO_RETURN_IF_ERROR(Decode(*node));
+    if (node->counted_bytes > 0) Recount(Datum::Node(node));
   }
   if (!std::exchange(eval_.postponed, false)) co_return absl::OkStatus();
   eval_.work = 0;

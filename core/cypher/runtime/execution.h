@@ -159,6 +159,11 @@ class ExecutionContext {
   NodeRef NodeById(ElementId id);  // maybe not fetched
   NodeRef Adopt(graph::Node node);
   RelationshipRef Adopt(graph::Relationship relationship);
+  // Declares that no row outlives this context. It then counts each interned record once, as it
+  // grows and shrinks, and the operators that hold the record do not.
+  void CountRecordsAlone() { counts_records_alone_ = true; }
+  // To be called after the record of `element` has changed.
+  void Recount(const Datum& element);
   // Fetches all of eval().wanted in one call, and forgets them. Yields if work was postponed.
   Task<absl::Status> FetchWanted();
   // Fetches every node inside `values` that is not yet.
@@ -245,6 +250,7 @@ class ExecutionContext {
   static constexpr size_t kRecordBytes = 96;  // of an entry in a table of records
 
   void Keep(size_t bytes);  // until the end of the statement
+  void KeepInterned(const Datum& element);
   // Sets NodeRecord::stored of those that have only an id, in one call.
   Task<absl::Status> FetchRecords(const std::vector<NodeRef>& wanted);
   void WantWhole(const NodeRef& node);
@@ -261,6 +267,7 @@ class ExecutionContext {
   txn::GraphTransaction& transaction_;
   const DatumMap& parameters_;
   bool writes_;
+  bool counts_records_alone_ = false;
   ExecutionHost default_host_;
   const ExecuteOptions options_;
   const bool postpones_ = host().WorkAllowance().has_value();

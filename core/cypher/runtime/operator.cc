@@ -107,6 +107,7 @@ txn::AsyncOr<bool> EagerOperator::Next(Batch* out) {
     *out = std::move(batch);
     co_return true;
   }
+  charge_.Clear();
   co_return false;
 }
 

@@ -177,12 +177,16 @@ void AppendText(const Datum& datum, int depth, std::string& out) {
 // What a list or map knows of its parts.
 struct Datum::Summary {
   void Add(const Datum& part, size_t cell_bytes) {
+    const size_t part_bytes = part.MemoryBytes();
     depth = std::max(depth, 1 + part.depth());
     holds_elements = holds_elements || part.HoldsElements();
-    bytes = std::min(kBytesMax, bytes + cell_bytes + part.MemoryBytes());
+    bytes = std::min(kBytesMax, bytes + cell_bytes + part_bytes);
+    const size_t part_held = part_bytes == 0 ? 0 : part.HeldBytes();
+    held_bytes = std::min(kBytesMax, held_bytes + cell_bytes + part_held);
   }
 
   size_t bytes = 0;
+  size_t held_bytes = bytes;
   uint32_t depth = 1;
   bool holds_elements = false;
 };
@@ -266,6 +270,7 @@ void Datum::SetEntry(const std::string& key, Datum value) {
   const auto [entry, is_new] = data.items.try_emplace(key);
   // The record of an element may have grown since it was added.
   data.bytes -= std::min(data.bytes, entry->second.MemoryBytes());
+  data.held_bytes -= std::min(data.held_bytes, entry->second.HeldBytes());
   data.Add(value, is_new ? kEntryCellBytes + key.size() : 0);
   entry->second = std::move(value);
   ++data.changes;
@@ -323,6 +328,28 @@ size_t Datum::MemoryBytes() const {
     default:
       return 0;
   }
+}
+
+size_t Datum::HeldBytes() const {
+  if (is_list()) return Get<6>()->held_bytes;
+  if (is_map()) return Get<7>()->held_bytes;
+  if (is_node() && node()->counted_bytes > 0) return 0;
+  if (is_relationship() && relationship()->counted_bytes > 0) return 0;
+  return MemoryBytes();
+}
+
+void Datum::MarkKeptByStatement() {
+  if (depth() == 0) return;
+  GRAPHDB_CHECK(IsSoleHolder()) << "a shared list or map cannot change";
+  const bool nests = depth() > 1;
+  if (is_list()) {
+    Get<6>()->held_bytes = 0;
+    for (size_t i = 0; nests && i < list().size(); ++i) Get<6>()->items[i].MarkKeptByStatement();
+    return;
+  }
+  Get<7>()->held_bytes = 0;
+  if (!nests) return;
+  for (auto& [key, item] : Get<7>()->items) item.MarkKeptByStatement();
 }
 
 std::string Datum::ToString() const {

@@ -37,6 +37,7 @@ struct NodeRecord {
   std::string stored = {};
   uint32_t number = UINT32_MAX;  // in the statement's image of the graph, if it is known
   bool is_virtual = false;       // it exists only in its statement, and no write stores it
+  size_t counted_bytes = 0;      // not 0 if its statement counts it, so that its holders do not
 };
 
 struct RelationshipRecord {
@@ -45,6 +46,7 @@ struct RelationshipRecord {
   // Set exactly if it is virtual, like such a node.
   std::shared_ptr<const std::pair<std::shared_ptr<NodeRecord>, std::shared_ptr<NodeRecord>>>
       virtual_ends = nullptr;
+  size_t counted_bytes = 0;  // as in NodeRecord
 };
 
 using NodeRef = std::shared_ptr<NodeRecord>;
@@ -143,6 +145,12 @@ class Datum {
   // Limits::memory_bytes_max, because all that walks a value meets a shared part
   // again at each of them. Lists and maps know it from when they were made.
   size_t MemoryBytes() const;
+  // What an operator is charged for holding it: MemoryBytes without the records, lists and maps
+  // that the statement itself keeps until its end.
+  size_t HeldBytes() const;
+  // Declares that the statement keeps its lists and maps, as it does those of a parameter.
+  // Requires that no copy of them exists.
+  void MarkKeptByStatement();
 
   // Whether it is or contains a node, a relationship or a path.
   bool HoldsElements() const;

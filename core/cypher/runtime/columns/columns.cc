@@ -159,7 +159,7 @@ void Column::Pack(const image::GraphImage* of_elements) {
 size_t Column::ValueBytes() const {
   size_t bytes = 0;
   for (size_t row = 0; row < datums.size(); ++row) {
-    if (row == 0 || !datums[row].SharesWith(datums[row - 1])) bytes += datums[row].MemoryBytes();
+    if (row == 0 || !datums[row].SharesWith(datums[row - 1])) bytes += datums[row].HeldBytes();
   }
   return bytes;
 }
