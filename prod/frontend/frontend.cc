@@ -49,6 +49,7 @@ bool Frontend::AwaitsFirstUser() const {
 }
 
 void Frontend::Identify(Call call, const Origin& origin) {
+  if (!call.login_only) call.password_change = PasswordChanges::Of(call.request);
   const std::unique_ptr<v1::Credentials> credentials(call.request.release_credentials());
   const bool recovery = credentials != nullptr && authenticator_.IsRecovery(credentials->user());
   // Applications can be given their passwords before the first user is added.
@@ -98,6 +99,7 @@ void Frontend::Pass(Call call, const Origin& origin, const cluster::Principal& p
   if (AwaitsFirstUser() && !principal.trusted && principal.user != FirstUser::kName) {
     return RefuseUntilFirstUser(std::move(call), {&origin, &principal.user});
   }
+  if (call.password_change.has_value()) return ChangePassword(std::move(call), origin, principal);
   if (options_.first_user != nullptr && call.request.admin().user().has_remove()) {
     call.request.mutable_admin()->mutable_user()->set_keep_last(true);
   }
@@ -127,6 +129,22 @@ void Frontend::Pass(Call call, const Origin& origin, const cluster::Principal& p
                   principal);
   }
   caller_ = {};
+}
+
+void Frontend::ChangePassword(Call call, const Origin& origin,
+                              const cluster::Principal& principal) {
+  auto change = *std::exchange(call.password_change, std::nullopt);
+  if (options_.has_users() && !principal.trusted && !options_.logins.hash_of(principal.user)) {
+    // The node refuses a stranger, who must not occupy the workers.
+    call.request.mutable_query()->Clear();
+    return Pass(std::move(call), origin, principal);
+  }
+  auto next = [this, peer = origin.Peer(), principal, backlog = std::move(call.backlog)](
+                  v1::ClientRequest request, Reply reply) mutable {
+    Pass({std::move(request), std::move(reply), std::move(backlog)}, SavedOrigin(peer), principal);
+  };
+  password_changes_.Run(std::move(change), std::move(call.request), std::move(call.reply),
+                        std::move(next));
 }
 
 void Frontend::PassAudited(Call call, const AuditLog::Record& record,

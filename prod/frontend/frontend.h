@@ -10,12 +10,14 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "core/cluster/node/node.h"
 #include "prod/frontend/audit_log.h"
 #include "prod/frontend/authenticator.h"
 #include "prod/frontend/first_user.h"
+#include "prod/frontend/password_changes.h"
 #include "prod/rpc/client_service.h"
 
 namespace graphdb::prod {
@@ -48,6 +50,7 @@ class Frontend {
     Reply reply;
     Backlog backlog;
     bool login_only = false;
+    std::optional<absl::StatusOr<PasswordChanges::Change>> password_change = std::nullopt;
   };
   struct Caller {
     const Origin* origin = nullptr;
@@ -59,12 +62,14 @@ class Frontend {
   void Continue(Call call, const Origin& origin, const std::string& user,
                 const Authenticator::Verdict& verdict);
   void Pass(Call call, const Origin& origin, const cluster::Principal& principal);
+  void ChangePassword(Call call, const Origin& origin, const cluster::Principal& principal);
   void RefuseUntilFirstUser(Call call, const Caller& caller);
   void PassAudited(Call call, const AuditLog::Record& record, const cluster::Principal& principal);
   void NoteRefusal(const Caller& caller, const v1::ErrorInfo& error);
 
   const Options options_;
   Authenticator authenticator_;
+  PasswordChanges password_changes_{options_.logins.workers};
   Caller caller_;  // set while the node is being called, which is when it refuses access
   std::atomic<uint64_t> failed_logins_{0};
 };

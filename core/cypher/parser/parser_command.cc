@@ -14,7 +14,8 @@ constexpr absl::string_view kAdministered = "ALIAS COMPOSITE DATABASE ROLE SERVE
 absl::Status UnsupportedAdministration(uint32_t begin) {
   return WithNeo4jCode(
       NotSupported(begin,
-                   "commands that change databases, users, roles or servers; use graphdb-cli"),
+                   "commands that change databases, users, roles or servers, except for a change "
+                   "of a password outside an explicit transaction; use graphdb-cli"),
       "ClientError.Statement.UnsupportedAdministrationCommand");
 }
 

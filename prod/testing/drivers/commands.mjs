@@ -5,8 +5,8 @@ import { neo4j } from './packages.mjs';
 
 const [name, url] = process.argv.slice(2);
 const drivers = [];
-function open(database, user) {
-  const auth = user && neo4j.auth.basic(user, 'a password');
+function open(database, user, password = 'a password') {
+  const auth = user && neo4j.auth.basic(user, password);
   drivers.push(neo4j.driver(url, auth, { disableLosslessIntegers: true }));
   return drivers.at(-1).session({ database });
 }
@@ -78,6 +78,34 @@ const cases = {
       [{ username: 'bo' }]);
     assert.ok((await column('SHOW TRANSACTIONS YIELD username', ada)).includes('ada'));
     assert.deepEqual(await column('CALL dbms.showCurrentUser()', bo), ['bo']);
+  },
+
+  async passwords() {
+    const refused = (code, on, ...statement) =>
+      assert.rejects(on.run(...statement), { code: `Neo.ClientError.${code}` }, statement[0]);
+    const logsIn = async (user, password) => assert.deepEqual(
+      await column('SHOW CURRENT USER', open('neo4j', user, password)), [user]);
+    const [ada, bo] = [open('system', 'ada'), open('neo4j', 'bo')];
+    await refused('Security.Unauthorized', open('neo4j'), "ALTER USER ada SET PASSWORD 'taken'");
+    await refused('Security.Forbidden', bo, "ALTER USER ada SET PASSWORD 'taken'");
+    await refused('Statement.ArgumentError', bo, "ALTER CURRENT USER SET PASSWORD FROM 'x' TO 'y'");
+    await refused('Statement.ArgumentError', ada, "ALTER USER nobody SET PASSWORD 'unused'");
+    await refused('Statement.ArgumentError', ada, "ALTER USER bo SET PASSWORD ''");
+    await refused('Statement.ArgumentError', ada, 'ALTER USER bo SET PASSWORD $new', { new: 7 });
+    const unsupported = 'Statement.UnsupportedAdministrationCommand';
+    await refused(unsupported, ada, "ALTER USER bo SET PASSWORD 'unused' CHANGE REQUIRED");
+    await refused(unsupported, open('system', 'ada').beginTransaction(),
+      "ALTER USER bo SET PASSWORD 'unused'");
+    await ada.run("ALTER USER nobody IF EXISTS SET PASSWORD 'unused'");
+    await logsIn('bo', 'a password');
+
+    await bo.run('alter current user set password from $old to "it\\"s second";', { old: 'a password' });
+    await refused('Security.Unauthorized', open('neo4j', 'bo'), 'RETURN 1');
+    await logsIn('bo', 'it"s second');
+    await ada.run('// reset\nALTER USER $name SET PLAINTEXT PASSWORD $new CHANGE NOT REQUIRED',
+      { name: 'bo', new: 'the third' });
+    await logsIn('bo', 'the third');
+    await logsIn('ada', 'a password');
   },
 
   async codes() {

@@ -31,6 +31,10 @@ class CommandsTest(DriverTestCase):
         cluster.cli(*add, "reader", "bo", stdin="a password", GRAPHDB_USER="ada",
                     GRAPHDB_PASSWORD="a password")
         self.drive("users")
+        self.drive("passwords")
+        audit = str(cluster.nodes[0].audit())
+        self.assertIn("set_password", audit)
+        self.assertNotIn("the third", audit + cluster.nodes[0].log())
 
     def test_ids_clocks_and_schema_on_a_cluster_with_a_node_down(self):
         cluster = self.with_bolt()
