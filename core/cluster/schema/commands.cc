@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
-#include "core/base/hash128.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/schema_store.h"
@@ -17,6 +16,7 @@
 #include "core/cluster/schema/analyzer_choice.h"
 #include "core/cluster/schema/await.h"
 #include "core/cluster/schema/constraint_scan.h"
+#include "core/cluster/schema/generated_names.h"
 #include "core/cluster/schema/lookups.h"
 #include "core/cluster/schema/refusals.h"
 #include "core/graph/codec.h"
@@ -41,12 +41,6 @@ constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 
 using graph::IsConstraint;
 using graph::kLabelIndexName;
-
-std::string GeneratedName(v1::IndexDefinition definition) {
-  definition.clear_analyzer_version();
-  const std::string hash = KeyedHash128(Hash128(), definition.SerializeAsString()).ToHex();
-  return absl::StrCat(IsConstraint(definition) ? "constraint_" : "index_", hash.substr(0, 8));
-}
 
 // Whether `other` does the work of `wanted`, or cannot exist beside it.
 bool Covers(const graph::IndexDefinition& other, const graph::IndexDefinition& wanted) {
@@ -161,6 +155,11 @@ class Commands final : public cypher::SchemaCommands {
   }
 
   txn::AsyncOr<bool> Drop(std::string name, bool constraint, bool if_exists) override {
+    if (LooksGenerated(name)) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context_.MetaState());
+      if (FindIndex(meta.schema(), name) == nullptr)
+        name = FindByNeo4jName(meta.schema(), name).value_or(name);
+    }
     // Any other lookup index was created at that version.
     if (name == kLabelIndexName && !constraint) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitLookupVersion());
