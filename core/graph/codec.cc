@@ -15,6 +15,7 @@ namespace {
 
 constexpr uint64_t kCanonicalNan = 0x7ff8000000000000u;
 constexpr size_t kTextInErrorMax = 64;
+constexpr size_t kNumberBytes = 1 + sizeof(uint64_t);  // with its kind
 
 [[gnu::cold, gnu::noinline]] absl::Status Damaged(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("element record: ", what));
@@ -140,11 +141,34 @@ absl::StatusOr<Value> DecodePoint(ByteReader* in) {
   return Value::OfPoint(point);
 }
 
+// How many of the first `count` values are integers or floats. An embedding consists of thousands.
+size_t LeadingNumbers(absl::string_view values, uint64_t count) {
+  const size_t most = std::min<uint64_t>(count, values.size() / kNumberBytes);
+  for (size_t i = 0; i < most; ++i) {
+    const auto kind = static_cast<Value::Kind>(values[i * kNumberBytes]);
+    if (kind != Value::Kind::kFloat && kind != Value::Kind::kInteger) return i;
+  }
+  return most;
+}
+
 absl::StatusOr<Value> DecodeList(ByteReader* in, int depth) {
   uint64_t count = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
+  if (count > 0 && depth >= kValueDepthMax) return Damaged("values are nested too deep");
   ValueList list;
-  for (uint64_t i = 0; i < count; ++i) {
+  absl::string_view numbers;
+  in->Raw(LeadingNumbers(in->rest(), count) * kNumberBytes, &numbers);
+  list.reserve(numbers.size() / kNumberBytes);
+  ByteReader items(numbers);
+  for (uint8_t kind = 0; items.Fixed8(&kind);) {
+    uint64_t bits = 0;
+    items.Fixed64(&bits);
+    const double number = std::bit_cast<double>(bits);
+    const bool is_float = static_cast<Value::Kind>(kind) == Value::Kind::kFloat;
+    if (is_float && bits != FloatBits(number)) return Damaged("a NaN with payload bits");
+    list.push_back(is_float ? Value::Float(number) : Value::Integer(static_cast<int64_t>(bits)));
+  }
+  while (list.size() < count) {
     GRAPHDB_ASSIGN_OR_RETURN(Value item, DecodeNested(in, depth));
     list.push_back(std::move(item));
   }
@@ -199,7 +223,14 @@ bool SkipValue(ByteReader* in) {
   switch (static_cast<Value::Kind>(in->rest().front())) {
     case Value::Kind::kInteger:
     case Value::Kind::kFloat:
-      return in->Raw(1 + sizeof(uint64_t), &skipped);
+      return in->Raw(kNumberBytes, &skipped);
+    case Value::Kind::kList: {
+      ByteReader list(in->rest().substr(1));
+      uint64_t count = 0;
+      if (!ReadItems(&list, &count).ok()) return false;
+      if (LeadingNumbers(list.rest(), count) < count) return DecodeNested(in, 0).ok();
+      return in->Raw(in->rest().size() - list.rest().size() + count * kNumberBytes, &skipped);
+    }
     case Value::Kind::kString:
     case Value::Kind::kBytes:
       return in->Raw(1, &skipped) && in->Bytes(&skipped);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
@@ -54,19 +55,30 @@ bool Matches(const v1::NodeFilter& filter, const graph::Node& element) {
   return key.has_value() && MatchesKey(filter, key->bytes);
 }
 
+absl::StatusOr<std::optional<std::string>> IndexKeyOfRecord(absl::string_view key,
+                                                            absl::string_view record,
+                                                            const std::vector<std::string>& names) {
+  graph::PropertyMap properties;
+  for (const std::string& name : names) {
+    GRAPHDB_ASSIGN_OR_RETURN(graph::Value value, DecodeProperty(key, record, name));
+    if (!value.is_null()) properties.emplace(name, std::move(value));
+  }
+  std::optional<graph::IndexKey> found = graph::IndexKeyOf(properties, names);
+  if (!found.has_value()) return std::nullopt;
+  return std::move(found->bytes);
+}
+
 absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view key,
                                    absl::string_view record) {
   if (!storage::IsElementKey(key)) return false;
-  std::optional<graph::Node> element;
   for (const v1::NodeFilter& filter : filters) {
     if (filter.relationships() != IsEdgeKey(key)) continue;
     GRAPHDB_ASSIGN_OR_RETURN(const bool labeled, ElementHasLabel(key, record, filter.label()));
     if (!labeled) continue;
     if (filter.properties().empty()) return true;
-    if (!element.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(element, DecodeElement(key, record));
-    }
-    if (Matches(filter, *element)) return true;
+    GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> index_key,
+                             IndexKeyOfRecord(key, record, NamesOf(filter.properties())));
+    if (index_key.has_value() && MatchesKey(filter, *index_key)) return true;
   }
   return false;
 }

@@ -4,6 +4,7 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,11 @@ uint64_t HashOfIndexKey(absl::string_view key);
 bool MatchesKey(const v1::NodeFilter& filter, absl::string_view index_key);
 // It does not test whether the filter is for the entity of `element` (core/shard/index/elements.h).
 bool Matches(const v1::NodeFilter& filter, const graph::Node& element);
-// Takes a logical key and its record; kDataLoss if that is malformed.
+// These take a logical key and its record; kDataLoss if that is malformed.
+// Unset if the element lacks one of the properties. It decodes no other, which may be far larger.
+absl::StatusOr<std::optional<std::string>> IndexKeyOfRecord(absl::string_view key,
+                                                            absl::string_view record,
+                                                            const std::vector<std::string>& names);
 absl::StatusOr<bool> RecordMatches(const NodeFilters& filters, absl::string_view key,
                                    absl::string_view record);
 // Whether one of them is for relationships, or for nodes.
