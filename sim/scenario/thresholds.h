@@ -147,6 +147,8 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"filter-bytes", 32, 256},
     {"search-page-nodes", 1, 4},
     {"own-step-nodes", 1, 3},
+    {"census-searches", 1, 3},
+    {"census-nodes", 4, 256},
     {"kept-ids", 1, 4},
     {"excess-ids", 1, 4},
     {"footprint-bytes", 16, 256},

@@ -56,8 +56,8 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
 // The commit copies the buffer and the read set, so they count twice.
 size_t DistributedTransaction::MemoryBytes() const {
   constexpr size_t kEntryBytes = 128;
-  return 2 *
-         (view_.writes.bytes() + view_.items() * kEntryBytes + view_.reads.searches().hash_bytes());
+  return census_.MemoryBytes() + 2 * (view_.writes.bytes() + view_.items() * kEntryBytes +
+                                      view_.reads.searches().hash_bytes());
 }
 
 // ---- reads ----
@@ -76,6 +76,10 @@ AsyncOr<ElementPage> DistributedTransaction::FindElements(ElementSearch search,
     if (set.has_value() || cursor.has_value()) {
       co_return co_await lookup_.Find(set, std::move(search), std::move(cursor));
     }
+  }
+  if (!cursor.has_value() && ShardsCanSearch() && census_.Considers(search)) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(auto page, co_await census_.Find(search, keys_.schema()));
+    if (page.has_value()) co_return *std::move(page);
   }
   // No plan searches for relationships before the shards can.
   if (search.relationships || ShardsCanSearch()) {

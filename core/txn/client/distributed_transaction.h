@@ -28,6 +28,7 @@
 #include "core/txn/client/commit_driver.h"
 #include "core/txn/client/key_lookup.h"
 #include "core/txn/client/reservation.h"
+#include "core/txn/client/value_census.h"
 
 namespace graphdb::txn {
 
@@ -133,6 +134,7 @@ class DistributedTransaction final : public GraphTransaction {
   ElementSearcher searcher_{view_};
   UniqueKeys keys_{view_};
   const KeyLookup lookup_{view_, keys_, searcher_};
+  ValueCensus census_{view_, searcher_};
   ChosenIds ids_{view_, keys_};
   std::optional<bool> shards_can_search_;
   bool past_ = false;

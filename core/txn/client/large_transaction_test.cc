@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "core/base/status_macros.h"
 #include "core/graph/index_key.h"
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
@@ -398,20 +400,20 @@ TEST(ContentionTest, TheReservationOfADeadGatewayEnds) {
   EXPECT_FALSE(cluster.Await(slow).ok());
 }
 
-AsyncOr<std::string> CreateKeyed(GraphTransaction& txn) {
+AsyncOr<std::string> CreateKeyed(GraphTransaction& txn, int64_t key) {
   graph::Node node;
   node.labels.insert(node.labels.end(), "U");
-  node.properties["key"] = graph::Value::Integer(1);
+  node.properties["key"] = graph::Value::Integer(key);
   const absl::StatusOr<ElementId> made = co_await txn.CreateNode(std::move(node));
   if (!made.ok()) co_return made.status();
   co_return std::string();
 }
 
-AsyncOr<std::string> CountKeyed(GraphTransaction& txn) {
+AsyncOr<std::string> CountKeyed(GraphTransaction& txn, int64_t value) {
   ElementSearch search;
   search.label = "U";
   search.properties.emplace_back("key");
-  const std::vector<graph::Value> key(1, graph::Value::Integer(1));
+  const std::vector<graph::Value> key(1, graph::Value::Integer(value));
   SetValues(std::vector<graph::ExactValue>(1, graph::ExactValueOf(key)), &search);
   size_t count = 0;
   std::optional<std::string> cursor;
@@ -422,6 +424,43 @@ AsyncOr<std::string> CountKeyed(GraphTransaction& txn) {
     cursor = page->next;
   } while (cursor.has_value());
   co_return std::to_string(count);
+}
+
+Body Keyed(AsyncOr<std::string> (*step)(GraphTransaction&, int64_t), int64_t key) {
+  return [=](GraphTransaction& txn) { return step(txn, key); };
+}
+
+// Counts the nodes of each key below 50, creates one with the key 60, and counts those too.
+AsyncOr<std::string> CountMany(GraphTransaction& txn, ToyGateway& gateway, int* attempts) {
+  ++*attempts;
+  std::string counts;
+  for (int64_t key = 0; key < 50; ++key) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string count, co_await CountKeyed(txn, key));
+    if (count != "0") absl::StrAppend(&counts, key, ":", count, " ");
+  }
+  GRAPHDB_CO_RETURN_IF_ERROR((co_await CreateKeyed(txn, 60)).status());
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string own, co_await CountKeyed(txn, 60));
+  co_await gateway.Sleep(Duration::Seconds(4));
+  co_return counts + own;
+}
+
+TEST(ValueCensusTest, RepeatedSearchesFindTheSameNodesAndConflictExactly) {
+  for (const int64_t rival_key : {45, 70}) {
+    Cluster cluster(WithReservations());
+    for (const int64_t key : {2, 40, 40, 49, 60}) {
+      ASSERT_EQ(cluster.Run(Keyed(CreateKeyed, key)), absl::OkStatus());
+    }
+    int attempts = 0;
+    const auto counting = Cluster::Start(cluster.gateway, [&](GraphTransaction& txn) {
+      return CountMany(txn, cluster.gateway, &attempts);
+    });
+    cluster.RunFor(Duration::Seconds(2));
+    EXPECT_GE(CoverCounts()["txn.found_by_census"], 20);
+    ASSERT_EQ(cluster.Run(Keyed(CreateKeyed, rival_key)), absl::OkStatus());
+    EXPECT_EQ(cluster.Await(counting).value_or(RunOutcome()).result,
+              rival_key == 45 ? "2:1 40:2 45:1 49:1 2" : "2:1 40:2 49:1 2");
+    EXPECT_EQ(attempts, rival_key == 45 ? 2 : 1);
+  }
 }
 
 TEST(RetiredKeysTest, AReaderWithAnOlderSchemaFindsANewNode) {
@@ -438,8 +477,10 @@ TEST(RetiredKeysTest, AReaderWithAnOlderSchemaFindsANewNode) {
       reader.SetSchema(schema);
       set->set_retired(true);
       cluster.gateway.SetSchema(schema);
-      EXPECT_EQ(cluster.Run(CreateKeyed), absl::OkStatus());
-      return cluster.Await(Cluster::Start(reader, CountKeyed)).value_or(RunOutcome()).result == "1";
+      EXPECT_EQ(cluster.Run(Keyed(CreateKeyed, 1)), absl::OkStatus());
+      return cluster.Await(Cluster::Start(reader, Keyed(CountKeyed, 1)))
+                 .value_or(RunOutcome())
+                 .result == "1";
     })) << mutant;
   }
 }
