@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -98,6 +99,19 @@ std::optional<icu::UnicodeSet> JavaClassOfLetter(char letter, bool unicode) {
   }
   if (set.has_value() && absl::ascii_isupper(letter)) set->complement();
   return set;
+}
+
+icu::UnicodeSet InEveryCase(const icu::UnicodeSet& named) {
+  constexpr std::pair<absl::string_view, absl::string_view> kCases[] = {
+      {"[:Ll:]", "[:LC:]"},
+      {"[:Lu:]", "[:LC:]"},
+      {"[:Lt:]", "[:LC:]"},
+      {"[:Lowercase:]", "[:Cased:]"},
+      {"[:Uppercase:]", "[:Cased:]"}};
+  for (const auto& [one, all] : kCases) {
+    if (SetOf(one) == named) return SetOf(all).value_or(named);
+  }
+  return named;
 }
 
 void AddOtherCases(bool unicode, icu::UnicodeSet* letters) {

@@ -249,7 +249,7 @@ class JavaRegexReader {
     const std::optional<UnicodeSet> named = JavaClassNamed(name, Has('U'));
     if (!named.has_value()) return Malformed();
     ranges_ += static_cast<size_t>(named->getRangeCount());
-    UnicodeSet set = Cased(*named);
+    UnicodeSet set = Cased(Has('i') ? InEveryCase(*named) : *named);
     return negated ? set.complement() : set;
   }
 

@@ -31,6 +31,11 @@ absl::Status Invalid(const Parts&... parts) {
   return absl::InvalidArgumentError(absl::StrCat(parts...));
 }
 
+// A temporal value of another type is needed, which Neo4j reports as a TypeError.
+absl::Status LacksUnit(const std::string& message) {
+  return WithNeo4jCode(AsArgumentError(Invalid(message)), kNeo4jTypeError);
+}
+
 struct Fields {
   Field year, month, day, week, day_of_week, quarter, day_of_quarter, ordinal_day;
   Field hour, minute, second, millisecond, microsecond, nanosecond;
@@ -68,7 +73,9 @@ constexpr NumberField kNumberFields[] = {
 absl::Status Select(const Datum& value, bool (*has)(Kind), absl::string_view part,
                     std::optional<Temporal>* selected) {
   if (!value.is_temporal() || !has(value.temporal().kind)) {
-    return Invalid("expected a value with a ", part, ", got ", value.ToString().substr(0, 80));
+    const std::string message =
+        absl::StrCat("expected a value with a ", part, ", got ", value.ToString().substr(0, 80));
+    return value.is_temporal() && !value.is_duration() ? LacksUnit(message) : Invalid(message);
   }
   if (selected->has_value()) return Invalid("datetime cannot be combined with ", part);
   *selected = value.temporal();
@@ -255,6 +262,7 @@ const graph::DurationUnit* UnitNamed(absl::string_view plural) {
 }  // namespace
 
 absl::Status AsArgumentError(const absl::Status& status) {
+  if (ErrorOf(status).has_value()) return status;
   return RuntimeError("ArgumentError", "InvalidArgumentValue", std::string(status.message()));
 }
 
@@ -306,14 +314,14 @@ absl::StatusOr<Temporal> Truncate(Kind kind, absl::string_view unit, const Tempo
   const std::optional<Day> day = TruncateDay(name, value.date());
   const graph::DurationUnit* const step = day ? &graph::kDayUnit : UnitNamed(name + "s");
   if (step == nullptr || (day ? !HasDate(kind) && name != "day" : !HasTime(kind))) {
-    return absl::OutOfRangeError(
+    return LacksUnit(
         absl::StrCat("a ", TemporalKindName(kind), " cannot be truncated to '", unit, "'"));
   }
   const bool needs_time = !HasDate(kind) || !day;
   if ((HasDate(kind) && !HasDate(value.kind)) || (needs_time && !HasTime(value.kind))) {
-    return absl::OutOfRangeError(absl::StrCat("a ", TemporalKindName(value.kind),
-                                              " cannot be truncated to the ", unit, " of a ",
-                                              TemporalKindName(kind)));
+    return LacksUnit(absl::StrCat("a ", TemporalKindName(value.kind),
+                                  " cannot be truncated to the ", unit, " of a ",
+                                  TemporalKindName(kind)));
   }
   Temporal base = value;
   if (day) base.days = graph::DaysSinceEpoch(*day);
@@ -322,9 +330,10 @@ absl::StatusOr<Temporal> Truncate(Kind kind, absl::string_view unit, const Tempo
   base.seconds = nanos / graph::kNanosPerSecond;
   base.nanos = static_cast<int32_t>(nanos % graph::kNanosPerSecond);
   // A smaller unit that is given adds to the fraction that is kept.
-  if (HasFraction(f) && step->nanos < graph::kNanosPerSecond) {
-    f.millisecond = f.millisecond.value_or(base.nanos / 1'000'000);
-    if (name == "microsecond") f.microsecond = f.microsecond.value_or(base.nanos / 1000 % 1000);
+  if (name == "millisecond" && HasFraction(f) && !f.millisecond) {
+    f.millisecond = base.nanos / 1'000'000;
+  } else if (name == "microsecond" && f.nanosecond && !f.millisecond && !f.microsecond) {
+    f.microsecond = base.nanos / 1000;
   }
   f.date = f.time = base;
   return Compose(kind, f, unix_ms, /*converts=*/false);

@@ -1,6 +1,6 @@
 // Temporal values from named fields, and their components by name. Names ignore case.
 //
-// Errors: kInvalidArgument without a Cypher error; AsArgumentError adds one.
+// Errors: kInvalidArgument. AsArgumentError adds a Cypher error to those that have none.
 //
 // Pure functions; thread-safe.
 #pragma once

@@ -45,7 +45,7 @@ Result Substring(EvalContext&, const Datum* args, size_t count) {
   if (!args[0].is_string() || !start.has_value() || !length.has_value()) {
     return Wrong("substring() takes a string and integers");
   }
-  if (*start < 0 || *length < 0) {
+  if ((*start < 0 || *length < 0) && !args[0].string().empty()) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "start and length of substring() can't be negative");
   }
@@ -60,7 +60,7 @@ Result Left(EvalContext&, const Datum* args, size_t) {
   if (!args[0].is_string() || !length.has_value()) {
     return Wrong("left() takes a string and an integer");
   }
-  if (*length < 0) {
+  if (*length < 0 && !args[0].string().empty()) {
     return RuntimeError("ArgumentError", "NumberOutOfRange",
                         "the length of left() can't be negative");
   }
@@ -92,7 +92,7 @@ Result Split(EvalContext& context, const Datum* args, size_t count);
 Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList& delimiters) {
   size_t bytes = 0;
   for (const Datum& delimiter : delimiters) {
-    if (delimiter.is_null()) return Datum();
+    if (delimiter.is_null()) return text.empty() ? Datum::List({Datum::String("")}) : Datum();
     if (!delimiter.is_string()) return Wrong("split() takes a list of strings as delimiters");
     bytes += 1 + delimiter.string().size() / sizeof(Datum);
   }

@@ -66,13 +66,10 @@ Result Truncated(EvalContext& context, const Datum* args, size_t count) {
   if (!args[0].is_string()) return Expected("the name of a unit", args[0]);
   if (count > 1 && !IsInstant(args[1])) return Expected("a date or a time", args[1]);
   if (count > 2 && !args[2].is_map()) return Expected("a map", args[2]);
-  const absl::StatusOr<graph::Temporal> truncated =
+  return TemporalResult(
       Truncate(kKind, args[0].string(),
                count > 1 ? args[1].temporal() : Now(Kind::kDateTime, context.unix_ms, {}),
-               count > 2 ? args[2].map() : DatumMap(), context.unix_ms);
-  const bool lacks_unit = absl::IsOutOfRange(truncated.status());
-  return lacks_unit ? WithNeo4jCode(AsArgumentError(truncated.status()), kNeo4jTypeError)
-                    : TemporalResult(truncated);
+               count > 2 ? args[2].map() : DatumMap(), context.unix_ms));
 }
 
 Result FromEpoch(EvalContext&, const Datum* args, size_t) {
