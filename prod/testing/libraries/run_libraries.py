@@ -7,6 +7,7 @@ confirms what they expect.
 
 import argparse
 import dataclasses
+import signal
 import subprocess
 import sys
 import tempfile
@@ -105,6 +106,9 @@ def _options() -> argparse.Namespace:
 
 def main() -> int:
     options = _options()
+    # Leaving the `with` blocks ends the servers.
+    for number in (signal.SIGHUP, signal.SIGTERM):
+        signal.signal(number, lambda received, frame: sys.exit(128 + received))
     try:
         outcomes = list(_on_neo4j(options) if options.neo4j else _on_graphdb(options))
     except Failure as error:
