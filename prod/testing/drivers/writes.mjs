@@ -62,6 +62,19 @@ await run({
     assert.equal(await one('UNWIND range(1, 3010) AS k MATCH (u:User {key: k}) RETURN count(u)'), 101n);
   },
 
+  async mergesWithoutAnIndex() {
+    const merge = 'UNWIND range(0, 49) AS key CALL (key) { MERGE (n:Chunk {key: key}) RETURN n } RETURN count(n)';
+    for (const rival of [70n, 45n]) {
+      await one('MATCH (n:Chunk) DELETE n');
+      await one('UNWIND [2, 40, 40, 49] AS key CREATE (:Chunk {key: key})');
+      const transaction = on(1).session().beginTransaction();
+      assert.equal((await transaction.run(merge)).records[0].get(0), 51n);
+      await one('CREATE (:Chunk {key: $rival})', { rival });
+      await (rival < 50n ? fails(transaction.commit(), 'TransientError.Transaction.Outdated') : transaction.commit());
+      assert.equal(await one('MATCH (n:Chunk) RETURN count(n)'), rival < 50n ? 5n : 52n);
+    }
+  },
+
   async disjointWriters() {
     await constrain('Unique');
     await one('CREATE INDEX FOR (n:Indexed) ON (n.key)');

@@ -15,7 +15,7 @@ class WritesTest(DriverTestCase):
         cluster.nodes[2].kill()
         cluster.cli("exec", "MATCH (u:User) DELETE u")
         for case in ("keys", "disjointWriters", "largeBesideSmall", "waitsAreShown",
-                     "managedTakeTurns"):
+                     "managedTakeTurns", "mergesWithoutAnIndex"):
             with self.subTest(case=case):
                 self.end(self.begin(DRIVERS[-1], case, *urls[:2]))
 
