@@ -1,7 +1,6 @@
 """A Bolt 5.4 client that keeps values as they are on the wire.
 
-An official driver would convert them, and cannot represent every date, offset or duration. Sending
-and receiving are separate steps, so that two servers can work at the same time.
+An official driver would convert them, and cannot represent every date, offset or duration.
 """
 
 import dataclasses
@@ -18,8 +17,8 @@ _CONTROL = {"BEGIN": message(0x11, {}), "COMMIT": message(0x12), "ROLLBACK": mes
 _SILENCE_SECONDS_MAX = 300
 
 
-class TooManyRows(Exception):
-    """A result has more than ROWS_MAX rows. The connection must be reset."""
+class TooLarge(Exception):
+    """A case cannot be judged, as when a result has more than ROWS_MAX rows."""
 
 
 @dataclasses.dataclass
@@ -57,7 +56,10 @@ class Connection:
             self._send(message(_RUN, text, parameters, {}), message(_PULL, {"n": ROWS_MAX}))
 
     def receive(self) -> Answer:
-        """After a failure, the transaction is over and the connection is ready for the next."""
+        """After a failure, the transaction is over and the connection is ready for the next.
+
+        After TooLarge, the connection must be reset.
+        """
         rows, summary = [], {}
         failure = None
         while self._summaries_due:
@@ -74,7 +76,7 @@ class Connection:
             self.reset()
             return Answer(error=failure["code"], message=failure["message"] or "")
         if summary.get("has_more"):
-            raise TooManyRows
+            raise TooLarge
         counters = {name: count for name, count in summary.get("stats", {}).items()
                     if count and not isinstance(count, bool)}
         return Answer(summary.get("fields", []), rows, counters, summary.get("type", ""),

@@ -17,6 +17,7 @@ FAMILIES = {"reads": range(100), "writes": range(100, 200), "transactions": rang
 _EXPRESSION_VARIANTS = 10
 _GRAPH_VARIANTS = 5
 _CASES_PER_GRAPH = 10
+_ADDITIONS_MAX = 40  # Neo4j needs minutes to plan a sum of hundreds of parameters.
 
 
 class Ending(enum.Enum):
@@ -59,13 +60,19 @@ class Case:
             yield dataclasses.replace(self, schema=self.schema - {name})
 
 
+def _expression(drawing: Drawing) -> Term:
+    while (statement := expressions.statement(drawing)).text.count(" + ") > _ADDITIONS_MAX:
+        pass
+    return statement
+
+
 def _expression_case(seed: int, number: int) -> Case:
     form, variant = divmod(number, _EXPRESSION_VARIANTS)
     grammar = expressions.GRAMMAR
-    statement = expressions.statement(Drawing(grammar, random.Random(f"{seed}/expression {form}")))
+    statement = _expression(Drawing(grammar, random.Random(f"{seed}/expression {form}")))
     source = random.Random(f"{seed}/{number}")
     if not statement.render()[1]:
-        statement = expressions.statement(Drawing(grammar, source))
+        statement = _expression(Drawing(grammar, source))
     # Neo4j evaluates literals while it plans, by other code than it uses for parameters.
     return Case(grammar, (Drawing(grammar, source).varied(statement, 0 if variant else 0.85),))
 

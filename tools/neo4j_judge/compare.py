@@ -35,7 +35,12 @@ class Difference:
     neo4j: Answer
     graphdb: Answer
     detail: str = ""  # the error codes, the counter or the notification that differs
-    follows_write: bool = False  # in its transaction
+    steps: tuple[Term, ...] = ()  # of its case, up to `statement`
+
+    @property
+    def follows_write(self) -> bool:
+        """A transaction begins with BEGIN and a write."""
+        return len(self.steps) > 2
 
     @property
     def signature(self) -> tuple[Aspect, str]:
@@ -92,9 +97,8 @@ def _of_answers(statement: Term, neo4j: Answer, graphdb: Answer) -> Iterator[tup
 
 def differences(case: Case, neo4j: Outcome, graphdb: Outcome) -> list[Difference]:
     """Returns them in the order of their harm."""
-    # A transaction begins with BEGIN and a write.
     steps = list(zip(case.steps(), neo4j.answers, graphdb.answers))
-    found = [Difference(aspect, *step, detail, follows_write=at > 1)
+    found = [Difference(aspect, *step, detail, tuple(case.steps()[:at + 1]))
              for at, step in enumerate(steps) for aspect, detail in _of_answers(*step)]
     # If only one server has failed, the graphs differ as a consequence.
     if neo4j.graph != graphdb.graph and bool(steps[-1][1].error) == bool(steps[-1][2].error):

@@ -2,16 +2,17 @@
 
 import collections
 import dataclasses
+import functools
 import random
 import re
 from typing import Callable
 
 from tools.neo4j_judge import known, writes
-from tools.neo4j_judge.bolt import TooManyRows
+from tools.neo4j_judge.bolt import TooLarge
 from tools.neo4j_judge.cases import Case
 from tools.neo4j_judge.compare import Aspect, Difference, differences
 from tools.neo4j_judge.servers import Outcome
-from tools.neo4j_judge.terms import join
+from tools.neo4j_judge.terms import Term, join
 
 _LISTED = "listed in the manual: "
 _UNSPECIFIED_ORDER = "unspecified: order of rows"
@@ -46,14 +47,15 @@ class Judge:
         """`run` returns the outcomes of Neo4j and of GraphDB."""
         self._run = run
         self._symptoms: collections.Counter[tuple[str, ...]] = collections.Counter()
+        self._shrunk_texts: set[tuple[str, ...]] = set()
         self.counts: collections.Counter[str] = collections.Counter()
 
     def examine(self, case: Case) -> Finding | None:
         """Returns the most harmful difference that is neither deliberate nor unspecified."""
         try:
             neo4j, graphdb = self._run(case)
-        except TooManyRows:
-            self.counts["cases with too many rows"] += 1
+        except TooLarge:
+            self.counts["cases with too many rows, or that Neo4j does not finish"] += 1
             return None
         ran = len(neo4j.answers) - (len(case.steps()) > len(case.statements))
         self.counts["statements"] += min(ran, len(case.statements))
@@ -72,10 +74,18 @@ class Judge:
         return None
 
     def shrink_if_new(self, finding: Finding) -> Finding | None:
+        texts = tuple(each.render()[0] for each in finding.case.statements)
+        if finding.case.graph is not None and texts in self._shrunk_texts:
+            return None
+        self._shrunk_texts.add(texts)
         self._symptoms[finding.symptom] += 1
         values = finding.difference.aspect in (Aspect.GRAPH, Aspect.ROWS)
         limit = _SHRUNK_VALUES_MAX if values else _SHRUNK_OTHERS_MAX
-        return self.shrink(finding) if self._symptoms[finding.symptom] <= limit else None
+        if self._symptoms[finding.symptom] > limit:
+            return None
+        shrunk = self.shrink(finding)
+        # Looking for an excuse takes dozens of runs, so the steps of shrinking do without it.
+        return finding if shrunk.case.graph is not None and self._excuse(shrunk) else shrunk
 
     def shrink(self, finding: Finding) -> Finding:
         """Applies simplifications that keep the difference, until none is left."""
@@ -100,13 +110,11 @@ class Judge:
     def _reproduce(self, case: Case, original: Difference) -> Finding | None:
         try:
             neo4j, graphdb = self._run(case)
-        except TooManyRows:
+        except TooLarge:
             return None
         for difference in differences(case, neo4j, graphdb):
             if difference.signature == original.signature and not known.rule_for(difference):
-                finding = Finding(case, difference, neo4j, graphdb)
-                if case.graph is None or not self._excuse(finding):
-                    return finding
+                return Finding(case, difference, neo4j, graphdb)
         return None
 
     def _excuse(self, finding: Finding) -> str:
@@ -116,9 +124,18 @@ class Judge:
         if finding.case.graph is None:
             return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
         try:
-            return self._excuse_of_order(finding)
-        except TooManyRows:
+            return self._excuse_of_deletion(finding) or self._excuse_of_order(finding)
+        except TooLarge:
             return _UNSPECIFIED_ORDER
+
+    def _excuse_of_deletion(self, finding: Finding) -> str:
+        """Looks for a statement that meets the relationships of a node that is already deleted."""
+        if not any("DELETE " in each.text for each in finding.difference.steps[:-1]):
+            return ""
+        case = dataclasses.replace(finding.case, statements=tuple(
+            map(writes.with_detached_nodes, finding.case.statements)))
+        left = [each for each in differences(case, *self._run(case)) if not known.rule_for(each)]
+        return "" if left else _LISTED + known.DELETED_ELEMENTS
 
     def _excuse_of_order(self, finding: Finding) -> str:
         """Looks for a server that disagrees with itself if the work is done in another order."""
@@ -127,6 +144,16 @@ class Judge:
 
         def changes(before: Outcome, after: Outcome) -> bool:
             return any(each.aspect not in _STATIC for each in differences(case, before, after))
+
+        def agree(neo4j: Outcome, graphdb: Outcome) -> bool:
+            return all(each.answers[-1].error == finding.neo4j.answers[-1].error
+                       for each in (neo4j, graphdb)) and all(
+                each.aspect in _STATIC or known.rule_for(each)
+                for each in differences(case, neo4j, graphdb))
+
+        def variant(change: Callable[[Term], Term]) -> list[Outcome]:
+            return self._run(
+                dataclasses.replace(case, statements=tuple(map(change, case.statements))))
         # GraphDB takes the items of SET row by row. Neo4j may take each item for all rows.
         interleaves = any(map(writes.has_several_set_items, case.statements))
         for _ in range(_SHUFFLES if case.graph.nodes else 0):
@@ -136,14 +163,21 @@ class Judge:
             if interleaves and changes(finding.graphdb, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
         if interleaves:
-            statements = tuple(map(writes.with_reversed_rows, case.statements))
-            if changes(finding.graphdb,
-                       self._run(dataclasses.replace(case, statements=statements))[1]):
+            if changes(finding.graphdb, variant(writes.with_reversed_rows)[1]):
+                return _LISTED + known.OVERLAPPING_ROWS
+            # The second test keeps this from excusing a wrong order of the items within a row.
+            if (agree(finding.neo4j, variant(writes.with_one_clause_per_item)[1]) and
+                    agree(*variant(writes.with_one_row_per_set))):
                 return _LISTED + known.OVERLAPPING_ROWS
         if case.writes:
             neo4j, graphdb = self._run(dataclasses.replace(case, eager=True))
             if not changes(neo4j, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
+            for attempt in range(_SHUFFLES):
+                neo4j = variant(functools.partial(writes.with_shuffled_rows, attempt=attempt))[0]
+                if not neo4j.answers[-1].error.endswith("SyntaxError") and changes(
+                        finding.neo4j, neo4j):
+                    return _UNSPECIFIED_ORDER
         return ""
 
     def _excuse_of_part(self, finding: Finding) -> str:

@@ -8,6 +8,7 @@ import io
 import math
 import re
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -18,12 +19,13 @@ sys.path[0] = str(ROOT)
 from prod.testing.launcher.packstream import Structure, message, read_message  # noqa: E402
 from tools.neo4j_judge import expressions, known, report, values, writes  # noqa: E402
 from tools.neo4j_judge.bolt import Answer  # noqa: E402
-from tools.neo4j_judge.cases import FAMILIES, Case, case_of  # noqa: E402
+from tools.neo4j_judge.cases import FAMILIES, Case, Ending, case_of  # noqa: E402
 from tools.neo4j_judge.compare import Aspect, differences  # noqa: E402
 from tools.neo4j_judge.graphs import random_graph  # noqa: E402
 from tools.neo4j_judge.judge import Judge  # noqa: E402
-from tools.neo4j_judge.servers import Outcome  # noqa: E402
-from tools.neo4j_judge.terms import ANY, Term, join, literal  # noqa: E402
+from tools.neo4j_judge.recorded import Recorded  # noqa: E402
+from tools.neo4j_judge.servers import Outcome, run_on_both  # noqa: E402
+from tools.neo4j_judge.terms import ANY, Term, join, literal, series  # noqa: E402
 
 SYNTAX, ARGUMENT = (f"Neo.ClientError.Statement.{name}Error" for name in ("Syntax", "Argument"))
 
@@ -171,6 +173,47 @@ class JudgeTest(unittest.TestCase):
             judge = self.judge(lambda case, text: column(eager_answer if case.eager else 1),
                                lambda case, text: column(2))
             self.assertEqual(judge.examine(writing) is None, excused)
+
+    def test_items_of_set_are_excused_only_if_one_row_agrees(self):
+        items = series(", ", [join("a.i = 1", kind="setItem"), join("b.i = a.i", kind="setItem")])
+        writing = Case(writes.GRAMMAR, (join(join("SET", " ", items)),), random_graph("1"))
+        for one_row, excused in ((1, True), (2, False)):
+            judge = self.judge(lambda case, text: column(1), lambda case, text: column(
+                1 if text.count("SET") == 2 else one_row if "LIMIT 1" in text else 2))
+            self.assertEqual(judge.examine(writing) is None, excused)
+
+    def test_write_that_depends_on_an_open_order_of_rows_is_unspecified(self):
+        for source, excused in (("MATCH (a)", True), ("MATCH (a) WITH a ORDER BY a.id", False)):
+            statement = series(" ", [source, join("DELETE a", kind="update")])
+            judge = self.judge(lambda case, text: column(2 if "rand() + 5" in text else 1),
+                               lambda case, text: column(2))
+            writing = Case(writes.GRAMMAR, (statement,), random_graph("1"), writes=True)
+            self.assertEqual(judge.examine(writing) is None, excused)
+
+
+class ServersTest(unittest.TestCase):
+    def test_case_ends_where_either_server_fails(self):
+        def failing_at(step):
+            return lambda case, most: Outcome([Answer()] * min(most, step))
+        transaction = case("RETURN 1", ending=Ending.COMMIT)
+        for steps in ((1, 3), (3, 2), (3, 3)):
+            outcomes = run_on_both(*map(failing_at, steps), transaction)
+            self.assertEqual([len(each.answers) for each in outcomes], [min(steps)] * 2)
+
+    def test_neo4j_is_asked_once_for_each_case(self):
+        def server(case, most):
+            asked.append(case)
+            return Outcome([column(len(asked))])
+        asked = []
+        cases = [case("RETURN 1"), case("RETURN 2"), case("RETURN 1", eager=True),
+                 case("RETURN 1", graph=random_graph("1")),
+                 case("RETURN 1", graph=random_graph("2")),
+                 case(Term((), parameter=(1,))), case(Term((), parameter=(1.0,)))]
+        with tempfile.TemporaryDirectory() as folder:
+            for _ in range(2):
+                recorded = Recorded(Path(folder, "outcomes"), server)
+                self.assertEqual([recorded.run(each, 1).answers[0].rows[0][0] for each in cases],
+                                 list(range(1, len(cases) + 1)))
 
 
 class CasesTest(unittest.TestCase):

@@ -13,6 +13,7 @@ from tools.neo4j_judge.values import DURATION, show
 MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
+DELETED_ELEMENTS = "Deleted elements"
 _NANOS_APART_MAX = 1000
 _NANOS_OF_FIELDS = (2_629_746 * 10**9, 86_400 * 10**9, 10**9, 1)  # a month has its average length
 
@@ -52,12 +53,18 @@ def _close_durations(a: Any, b: Any) -> bool:
     return math.isclose(first, second, rel_tol=1e-15, abs_tol=_NANOS_APART_MAX)
 
 
+def _lacks_its_second(a: Any, b: Any) -> bool:
+    """Tells whether Neo4j has given 1 s + x for a duration x between -1 s and 0."""
+    return (all(isinstance(each, Structure) and each.tag == DURATION for each in (a, b)) and
+            b.fields[:3] == [0, 0, -1] and a.fields == [0, 0, 0, b.fields[3]])
+
+
 def _close_as_float32(a: Any, b: Any) -> bool:
     return isinstance(a, float) and isinstance(b, float) and math.isclose(a, b, abs_tol=1e-6)
 
 
 def _same_floats_in_text(a: Any, b: Any) -> bool:
-    first, second = (re.sub(r"\d\.\d{15,}E-?\d+", lambda number: repr(float(number[0])), show(each))
+    first, second = (re.sub(r"\d\.\d+E-?\d+", lambda number: repr(float(number[0])), show(each))
                      for each in (a, b))
     return first == second
 
@@ -77,6 +84,7 @@ def _warns(difference: Difference) -> bool:
 
 _ROWS, _REFUSED, _ERROR, _ACCEPTED = (
     (Aspect.ROWS,), (Aspect.REFUSED,), (Aspect.ERROR,), (Aspect.ACCEPTED,))
+_SET_TWICE = r"\b(\w+)(?:\.|\[')(\w+)(?:'\])? = [^=]*, \1(?:\.|\[')\2\b"
 _NOTIFICATION = (Aspect.NOTIFICATION,)
 # After such an error of Neo4j, GraphDB goes on, and may fail for another reason.
 _NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
@@ -84,8 +92,10 @@ _NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
 RULES = [
     Rule("Constraints", _NEO4J_FAILS, detail="^ConstraintValidationFailed", neo4j="already exists"),
 
-    Rule("Rounding", _ROWS, statement=r"[*/] duration|duration.* [*/] |duration\(.*\d\.\d|avg\(",
-         cells=_close_durations),
+    Rule("Rounding", _ROWS, cells=_close_durations,
+         statement=r"[*/] .*duration|duration.* [*/] |duration\(.*\d\.\d|avg\("),
+    Rule("Rounding", _ROWS, statement=r"9007199254740993.*percentile",
+         cells=lambda a, b: None not in (a, b) and float(a) == float(b)),
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
@@ -94,41 +104,60 @@ RULES = [
     Rule("Overflow", _ROWS, statement=r"(?=.*9\.223372036854776e18)(?=.*9223372036854775807)"),
     Rule("Overflow", _ROWS, statement=r"toInteger|round\(", cells=_saturated),
     Rule("Overflow", _ACCEPTED, neo4j="^integer, .*, is too large"),
+    Rule("Overflow", _ACCEPTED, neo4j="^long overflow",
+         statement=r"(?=.*toInteger\w*\()(?=.*(Infinity|e300|e18|1e30))"),
     Rule("Ranges", _ROWS, statement=r"^RETURN range\(",
          cells=lambda a, b: isinstance(a, list) and len(a) == 1 and b == []),
     Rule("Repeated hours", _ROWS, cells=lambda a, b: show(a).startswith(
         "datetime('2024-10-27T02:") and show(a).replace("+02:00[", "+01:00[") == show(b)),
-    Rule("Repeated hours", _ROWS, statement=r"^RETURN duration\.\w+\(.*2024-10-27T02:30\+01"),
+    Rule("Repeated hours", _ROWS, statement=r"(?=.*(timezone: |duration\.\w+\(|\) [<>=]+ ))"
+         r".*'2024-10-27T02:30('\)|(' \+ ')?\+01:00\[Europe)"),
     Rule("Zones with a prefix", (Aspect.ROWS, Aspect.ACCEPTED), statement=r"'(GMT|UTC)\+0"),
-    Rule("Negative times", _ROWS, statement=r"truncate\('(millennium|century|decade)'.*-0001"),
+    Rule("Negative times", _ROWS,
+         statement=r"truncate\('(millennium|century|decade)'.*(-0001|r: -1)"),
     Rule("Negative times", _ROWS, statement=r"\.epochSeconds",
          cells=lambda a, b: (a, b) == (0, -1)),
-    Rule("Fractions of a second", _ROWS, statement=r"truncate\('microsecond'.*\{millisecond: "),
+    Rule("Negative times", _ROWS, statement=r"duration\.inSeconds\(", cells=_lacks_its_second),
+    Rule("Old dates", _ROWS, statement=r"(?=.*'CET')(?=.*('(-0001|0000|1582)-|year: -?[01]\b))"),
+    Rule("Trimming", _ROWS, statement=r"rtrim\(|TRAILING ",
+         cells=lambda a, b: isinstance(a, str) and len(a) == 1 and b == ""),
     Rule("Negative zero", _ROWS, statement=r"point\(|\(- ",
          cells=lambda a, b: show(a).replace("-0.0", "0.0") == show(b).replace("-0.0", "0.0")),
+    Rule("Negative zero", _ROWS, statement=r"-0\.0.*(ORDER BY|percentile|m(in|ax)\()",
+         cells=operator.eq),
+    Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
-    Rule("Empty delimiters", _ROWS, statement=r"split\(.*\['b', '', 'a'\]"),
+    Rule("Empty delimiters", _ROWS, statement=r"split\(.*(\[.*''.*\]|split\()",
+         cells=lambda a, b: isinstance(a, list) and isinstance(b, list)),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
          graphdb="regular expression"),
     Rule("Regular expressions", (Aspect.ROWS, Aspect.REFUSED), statement=r"=~.*\[\[:alpha:"),
-    Rule("Regular expressions", _ACCEPTED, neo4j="^Invalid Regex: Illegal repetition"),
+    Rule("Regular expressions", _ACCEPTED,
+         neo4j="^Invalid Regex: (Illegal repetition|Unclosed character class)"),
     Rule("Regular expressions", _ROWS, statement=r"[^ -~].* =~ .*\\\\[bB]"),
     Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
 
     Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), graphdb="can write only inside"),
-    Rule("Deleted elements", (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
-         statement="DELETE "),
+    Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), detail="TransactionStartFailed$",
+         holds=lambda difference: difference.steps[0].text == "BEGIN"),
+    Rule(DELETED_ELEMENTS, (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
+         holds=lambda difference: any("DELETE " in each.text for each in difference.steps)),
     Rule("Division of a duration", _REFUSED, graphdb="duration cannot be divided by zero"),
-    Rule("Fields of dates", _REFUSED, graphdb="1 and 52, not 53|year must be an integer, not null"),
+    Rule("Fields of dates", (Aspect.REFUSED, Aspect.ERROR),
+         graphdb="1 and 52, not 53|year must be an integer, not null"),
 
     Rule("Warned statements", _ACCEPTED, holds=_warns),
     Rule("Warned statements", _NOTIFICATION, detail="^RefusedByNeo4j only from GraphDB"),
     Rule("Checks of types", _NEO4J_FAILS, detail="^SyntaxError", neo4j="^Type mismatch"),
+    Rule("Checks of types", _ACCEPTED, statement=r"datetime\(",
+         neo4j=r"^Cannot (get the time of|select datetime from): [-+]?\d+-\d\d-\d\d$"),
     Rule(UNUSED_ARGUMENTS, _REFUSED,
-         statement=r"substring\('', -|SKIP .* LIMIT -|vector\.similarity.*[( ]null[,)]"),
+         statement=r"split\('', |SKIP .* LIMIT -|vector\.similarity.*[( ]null[,)]"),
     Rule(UNUSED_ARGUMENTS, _ACCEPTED, neo4j="not describing a valid point", statement="x: null"),
+    Rule(UNUSED_ARGUMENTS, _REFUSED, graphdb="expected a boolean", statement=" (AND|OR) "),
+    Rule(UNUSED_ARGUMENTS, _NEO4J_FAILS, neo4j="can not be stored in prop", statement=_SET_TWICE),
     Rule("Null arguments", _NEO4J_FAILS,
          neo4j=r"'range\(\)'.*NO_VALUE|^Invalid call sig.*NO_VALUE"),
     Rule("Other arguments", _NEO4J_FAILS,
@@ -139,24 +168,36 @@ RULES = [
     Rule("Temporal text", _ACCEPTED, neo4j="offset do not match: 2024-03-31T02:"),
     Rule("Mixed syntax", _NEO4J_FAILS, detail="^SyntaxError",
          neo4j="^Mixing (label expression|variable-length)|not allowed in a MERGE clause"),
-    Rule("Internal errors", _NEO4J_FAILS, detail="^(ExecutionFailed|RuntimeUnsupportedError)",
-         neo4j=r"This must not happen|in the slot configuration|^Index \d+ out of bounds"),
+    Rule("Internal errors", _NEO4J_FAILS,
+         detail="^(ExecutionFailed|RuntimeUnsupported|UnknownError)",
+         neo4j=r"This must not happen|in the slot configuration|^Index \d+ out of bounds|"
+               "^key not found"),
+    Rule("Optional paths", _ROWS, statement=r"OPTIONAL MATCH \w+ = \(\w+\) WHERE"),
+    Rule("Internal errors", _NEO4J_FAILS, neo4j="^(LIMIT|SKIP): Invalid",
+         statement=r"\}\[.*\.\."),
 
     Rule("Error codes", _ERROR, detail="^ExecutionFailed, (Argument|Type|ConstraintValid)"),
-    Rule("Error codes", _ERROR, detail="^SyntaxError, ArgumentError",
+    Rule("Error codes", _ERROR, detail="^SyntaxError, (Argument|Type)Error",
          neo4j="not describing a valid point|must be a number in the range"),
     Rule("Other error codes", _ERROR, detail="^ArgumentError, Type", graphdb="a list with null"),
+    Rule("Other error codes", _ERROR, detail="^(Type|Argument)Error, SyntaxError",
+         statement=r"\(\{\w+: .*, timezone: ", graphdb="unknown time zone|an offset must be"),
     Rule("Other error codes", _ERROR, detail="^ArgumentError, Syntax",
          neo4j="^Zone offset hours not in|^Timezone and offset do not match"),
     Rule("Other error codes", _ERROR, detail="^(Syntax|Type)Error, Argu", statement="truncate",
          graphdb="unknown time zone|an offset must be"),
-    Rule("Counters", (Aspect.COUNTERS,), detail="properties-set",
-         statement=r"\b(\w+)(?:\.|\[')(\w+)(?:'\])? = [^,]*, \1(?:\.|\[')\2\b"),
+    Rule("Other error codes", _ERROR, neo4j=r"node `\w+` is missing",
+         graphdb="MERGE can't use null"),
+    Rule("Counters", (Aspect.COUNTERS,), detail="properties-set", statement=_SET_TWICE),
     Rule("Notifications", _NOTIFICATION,
          detail="^(FeatureDeprecationWarning|UnboundedVariableLengthPattern|"
                 "SubqueryVariableShadowing) only from Neo4j"),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from Neo4j",
          holds=lambda difference: difference.follows_write),
+    Rule("Notifications", _NOTIFICATION, detail="^CartesianProduct only from GraphDB",
+         statement=r"\{(\w+: [^{}]*, )?\w+: [^{}]*((COLLECT|COUNT|EXISTS) \{|\)<?-)"),
+    Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from GraphDB",
+         statement=r"true\)* OR |false\)* AND | OR true| AND false"),
     Rule("Query type", (Aspect.QUERY_TYPE,), detail="^r, r?w$", statement="false"),
 ]
 

@@ -9,6 +9,7 @@ import argparse
 import collections
 import concurrent.futures
 import contextlib
+import functools
 import json
 import shlex
 import signal
@@ -27,8 +28,9 @@ from tools.neo4j_judge import report  # noqa: E402
 from tools.neo4j_judge.cases import CASES_PER_SEED, FAMILIES, case_of  # noqa: E402
 from tools.neo4j_judge.compare import Aspect  # noqa: E402
 from tools.neo4j_judge.judge import Judge  # noqa: E402
-from tools.neo4j_judge.neo4j_server import Neo4jServer  # noqa: E402
-from tools.neo4j_judge.servers import Servers  # noqa: E402
+from tools.neo4j_judge.neo4j_server import Neo4jServer, jars  # noqa: E402
+from tools.neo4j_judge.recorded import Recorded  # noqa: E402
+from tools.neo4j_judge.servers import Server, run_on_both  # noqa: E402
 
 _CLUSTER_SHARDS = 9
 _SHORT_RUN_CASES_MAX = 5000
@@ -46,7 +48,8 @@ def _started(options: argparse.Namespace) -> Iterator[tuple[str, str]]:
         neo4j.settings.update({"dbms.cypher.min_replan_interval": "1000h",
                                "server.memory.query_cache.per_db_cache_num_entries": "200",
                                "internal.cypher.use_parameter_size": "false",
-                               "db.transaction.timeout": "2m"})
+                               "db.memory.transaction.max": "32m",
+                               "db.transaction.timeout": "20s"})
         neo4j.launch()
         bolt = {node: free_address(node.host) for node in cluster.nodes}
         cluster.more = lambda node: {"bolt": {"listen_addr": bolt[node]}}
@@ -64,10 +67,12 @@ class Lane:
         self.findings: list[dict[str, Any]] = []
 
     def run(self, addresses: tuple[str, str], stop: threading.Event) -> None:
-        servers = Servers(*addresses)
+        neo4j, graphdb = map(Server, addresses)
         if self._name == "graph":
-            servers.prepare()
-        judge = Judge(servers.run)
+            neo4j.prepare()
+            graphdb.prepare()
+        recorded = Recorded(jars().parent / "outcomes.sqlite", neo4j.run)
+        judge = Judge(functools.partial(run_on_both, recorded.run, graphdb.run))
         for seed in self._options.seeds:
             file = self._options.state / f"{self._name}-{seed}.json"
             if not file.exists():

@@ -2,11 +2,11 @@
 
 import dataclasses
 import functools
-from typing import Any
+from typing import Any, Callable
 
 from prod.testing.launcher.nodes import Failure
 from tools.neo4j_judge import graphs
-from tools.neo4j_judge.bolt import Answer, Connection, TooManyRows
+from tools.neo4j_judge.bolt import Answer, Connection, TooLarge
 from tools.neo4j_judge.cases import Case
 
 DUMP = ("MATCH (n) RETURN n", "MATCH ()-[r]->() RETURN r")
@@ -25,16 +25,29 @@ class Outcome:
         return graphs.contents(*elements) if elements else []
 
 
-class Servers:
-    """Keeps the same graph and schema on both servers, and reloads them only when needed."""
+# Runs at most so many steps of a case, up to the first that fails. May raise TooLarge.
+Runner = Callable[[Case, int], Outcome]
 
-    def __init__(self, neo4j: str, graphdb: str) -> None:
-        self._connections = [Connection(neo4j), Connection(graphdb)]
+
+def run_on_both(neo4j: Runner, graphdb: Runner, case: Case) -> list[Outcome]:
+    """Ends the case at the first step that fails on either server."""
+    second = graphdb(dataclasses.replace(case, eager=False), len(case.steps()))
+    first = neo4j(case, len(second.answers))
+    if len(first.answers) < len(second.answers):
+        second = graphdb(dataclasses.replace(case, eager=False), len(first.answers))
+    return [first, second]
+
+
+class Server:
+    """Keeps the graph and schema of the last case, and reloads them only when needed."""
+
+    def __init__(self, address: str) -> None:
+        self._connection = Connection(address)
         self._graph: graphs.Graph | None = None  # None if the contents are unknown
         self._schema: frozenset[str] = frozenset()
 
     def prepare(self) -> None:
-        """Only one object may do this, and run cases that have a graph."""
+        """Only one object for each server may do this, and run cases that have a graph."""
         for name in graphs.SCHEMA:
             self._require(_drop(name))
         # A server does not warn of a name that it has once stored or found, so a case would
@@ -47,24 +60,24 @@ class Servers:
                         *(f"({{{key}: 0}})" for key in node.properties)):
             self._require(f"MATCH {pattern} RETURN 1")
 
-    def run(self, case: Case) -> list[Outcome]:
-        """Ends the case at the first step that fails on either server. May raise TooManyRows."""
+    def run(self, case: Case, steps_max: int) -> Outcome:
+        """This is a Runner."""
         if case.graph is not None:
             self._load(case.graph, case.schema)
         if case.writes:
             self._graph = None
-        outcomes = [Outcome() for _ in self._connections]
-        for step in case.steps():
-            answers = self._ask(*step.render(), _EAGER * (case.eager and step in case.statements))
-            for outcome, answer in zip(outcomes, answers):
-                outcome.answers.append(answer)
-            if any(answer.error for answer in answers):
-                self._reset()
+        outcome, steps = Outcome(), case.steps()
+        for step in steps[:steps_max]:
+            text, parameters = step.render()
+            prefix = _EAGER * (case.eager and step in case.statements)
+            outcome.answers.append(self._ask(prefix + text, parameters))
+            if outcome.answers[-1].error:
                 break
+        if len(outcome.answers) < len(steps):
+            self._connection.reset()
         if case.writes:
-            for outcome, *answers in zip(outcomes, *map(self._require, DUMP)):
-                outcome.dump = answers
-        return outcomes
+            outcome.dump = list(map(self._require, DUMP))
+        return outcome
 
     def _load(self, graph: graphs.Graph, schema: frozenset[str]) -> None:
         if graph == self._graph and schema == self._schema:
@@ -79,25 +92,19 @@ class Servers:
         self._require(graphs.LOAD, graph.parameters())
         self._graph, self._schema = graph, schema
 
-    def _ask(self, text: str, parameters: dict[str, Any], neo4j_prefix: str = "") -> list[Answer]:
-        for connection, prefix in zip(self._connections, (neo4j_prefix, "")):
-            connection.send(prefix + text, parameters)
+    def _ask(self, text: str, parameters: dict[str, Any]) -> Answer:
+        self._connection.send(text, parameters)
         try:
-            return [connection.receive() for connection in self._connections]
-        except TooManyRows:
-            self._reset()
+            return self._connection.receive()
+        except TooLarge:
+            self._connection.reset()
             raise
 
-    def _require(self, text: str, parameters: dict[str, Any] | None = None) -> list[Answer]:
-        answers = self._ask(text, parameters or {})
-        for answer in answers:
-            if answer.error:
-                raise Failure(f"{text}: {answer.error}: {answer.message}")
-        return answers
-
-    def _reset(self) -> None:
-        for connection in self._connections:
-            connection.reset()
+    def _require(self, text: str, parameters: dict[str, Any] | None = None) -> Answer:
+        answer = self._ask(text, parameters or {})
+        if answer.error:
+            raise Failure(f"{text}: {answer.error}: {answer.message}")
+        return answer
 
 
 def _drop(name: str) -> str:

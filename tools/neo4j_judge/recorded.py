@@ -1,0 +1,43 @@
+"""Keeps Neo4j's outcomes in a file, because it needs far longer for a case than GraphDB does."""
+
+import hashlib
+import pickle
+import re
+import sqlite3
+from pathlib import Path
+
+from tools.neo4j_judge import graphs
+from tools.neo4j_judge.bolt import TooLarge
+from tools.neo4j_judge.cases import Case
+from tools.neo4j_judge.servers import DUMP, Outcome, Runner
+
+_FORMAT = 1  # Raise it when Outcome, Answer or the preparation of a server changes.
+_LOCK_SECONDS_MAX = 60
+
+
+class Recorded:
+    """Each thread needs its own object. They may share the file, also with other processes."""
+
+    def __init__(self, file: Path, server: Runner) -> None:
+        self._server = server
+        self._outcomes = sqlite3.connect(file, timeout=_LOCK_SECONDS_MAX, isolation_level=None)
+        self._outcomes.execute("PRAGMA journal_mode = WAL")
+        self._outcomes.execute("PRAGMA synchronous = NORMAL")
+        self._outcomes.execute("CREATE TABLE IF NOT EXISTS outcomes (key PRIMARY KEY, outcome)")
+
+    def run(self, case: Case, steps_max: int) -> Outcome:
+        """This is a Runner."""
+        key = hashlib.sha256(repr((
+            _FORMAT, [step.render() for step in case.steps()], steps_max, case.eager,
+            case.writes and DUMP, case.graph and (graphs.LOAD, case.graph.parameters()),
+            [graphs.SCHEMA[name] for name in sorted(case.schema)])).encode()).digest()
+        for kept, in self._outcomes.execute("SELECT outcome FROM outcomes WHERE key = ?", (key,)):
+            outcome: Outcome = pickle.loads(kept)
+            return outcome
+        outcome = self._server(case, steps_max)
+        # Neo4j can match what a statement creates, and then never ends.
+        if re.search("OutOfMemory|MemoryLimit|TimedOut|Terminated", outcome.answers[-1].error):
+            raise TooLarge
+        self._outcomes.execute("INSERT OR IGNORE INTO outcomes VALUES (?, ?)",
+                               (key, pickle.dumps(outcome)))
+        return outcome
