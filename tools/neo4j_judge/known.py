@@ -149,6 +149,7 @@ RULES = [
          graphdb="1 and 52, not 53|year must be an integer, not null"),
 
     Rule("Warned statements", _ACCEPTED, holds=_warns),
+    Rule("Warned statements", _ERROR, neo4j="to be a map, but it was :`NO_VALUE`"),
     Rule("Warned statements", _NOTIFICATION, detail="^RefusedByNeo4j only from GraphDB"),
     Rule("Checks of types", _NEO4J_FAILS, detail="^SyntaxError", neo4j="^Type mismatch"),
     Rule("Checks of types", _ACCEPTED, statement=r"datetime\(",

@@ -431,7 +431,7 @@ Body Keyed(AsyncOr<std::string> (*step)(GraphTransaction&, int64_t), int64_t key
 }
 
 // Counts the nodes of each key below 50, creates one with the key 60, and counts those too.
-AsyncOr<std::string> CountMany(GraphTransaction& txn, ToyGateway& gateway) {
+AsyncOr<std::string> CountMany(GraphTransaction& txn) {
   std::string counts;
   for (int64_t key = 0; key < 50; ++key) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string count, co_await CountKeyed(txn, key));
@@ -439,25 +439,18 @@ AsyncOr<std::string> CountMany(GraphTransaction& txn, ToyGateway& gateway) {
   }
   GRAPHDB_CO_RETURN_IF_ERROR((co_await CreateKeyed(txn, 60)).status());
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string own, co_await CountKeyed(txn, 60));
-  co_await gateway.Sleep(Duration::Seconds(4));
   co_return counts + own;
 }
 
-// The toy shards keep no journal, so any new node conflicts. writes_test has the exact conflicts.
-TEST(ValueCensusTest, RepeatedSearchesFindTheSameNodesAndAreValidated) {
-  for (const bool has_rival : {false, true}) {
-    Cluster cluster(WithReservations());
-    for (const int64_t key : {2, 40, 40, 49, 60}) {
-      ASSERT_EQ(cluster.Run(Keyed(CreateKeyed, key)), absl::OkStatus());
-    }
-    const auto counting = Cluster::Start(
-        cluster.gateway, [&](GraphTransaction& txn) { return CountMany(txn, cluster.gateway); });
-    cluster.RunFor(Duration::Seconds(2));
-    EXPECT_GE(CoverCounts()["txn.found_by_census"], 20u);
-    if (has_rival) ASSERT_EQ(cluster.Run(Keyed(CreateKeyed, 45)), absl::OkStatus());
-    EXPECT_EQ(cluster.Await(counting).value_or(RunOutcome()).result,
-              has_rival ? "2:1 40:2 45:1 49:1 2" : "2:1 40:2 49:1 2");
+// The toy shards keep no journal, so writes_test checks the conflicts.
+TEST(ValueCensusTest, RepeatedSearchesFindStoredAndOwnNodes) {
+  Cluster cluster(WithReservations());
+  for (const int64_t key : {2, 40, 40, 49, 60}) {
+    ASSERT_EQ(cluster.Run(Keyed(CreateKeyed, key)), absl::OkStatus());
   }
+  EXPECT_EQ(cluster.Await(Cluster::Start(cluster.gateway, CountMany)).value_or(RunOutcome()).result,
+            "2:1 40:2 49:1 2");
+  EXPECT_GE(CoverCounts()["txn.found_by_census"], 20u);
 }
 
 TEST(RetiredKeysTest, AReaderWithAnOlderSchemaFindsANewNode) {
