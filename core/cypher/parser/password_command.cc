@@ -25,8 +25,9 @@ bool TakeOperand(TokenReader& in, PasswordCommand::Operand* operand) {
   }
   if (token.kind != TokenKind::kString) return false;
   absl::StatusOr<std::string> unquoted = UnquoteString(text, token.begin);
-  if (unquoted.ok()) operand->text = *std::move(unquoted);
-  return unquoted.ok();
+  if (!unquoted.ok()) return false;
+  operand->text = *std::move(unquoted);
+  return true;
 }
 
 bool TakeUser(TokenReader& in, PasswordCommand::Operand* user) {
