@@ -14,7 +14,7 @@ _HANDSHAKE = bytes.fromhex("6060b017 00000405") + bytes(12)
 _HELLO, _LOGON, _RESET, _RUN, _PULL = 0x01, 0x6A, 0x0F, 0x10, 0x3F
 _RECORD, _FAILURE = 0x71, 0x7F
 _CONTROL = {"BEGIN": message(0x11, {}), "COMMIT": message(0x12), "ROLLBACK": message(0x13)}
-_SILENCE_SECONDS_MAX = 300
+_SILENCE_SECONDS_MAX = 60
 
 
 class TooLarge(Exception):

@@ -15,6 +15,10 @@ _FORMAT = 1  # Raise it when Outcome, Answer or the preparation of a server chan
 _LOCK_SECONDS_MAX = 60
 
 
+class Stuck(Exception):
+    """Neo4j has ignored its timeout and must be started anew. The case is skipped from now on."""
+
+
 class Recorded:
     """Each thread needs its own object. They may share the file, also with other processes."""
 
@@ -32,12 +36,21 @@ class Recorded:
             case.writes and DUMP, case.graph and (graphs.LOAD, case.graph.parameters()),
             [graphs.SCHEMA[name] for name in sorted(case.schema)])).encode()).digest()
         for kept, in self._outcomes.execute("SELECT outcome FROM outcomes WHERE key = ?", (key,)):
-            outcome: Outcome = pickle.loads(kept)
+            outcome: Outcome | None = pickle.loads(kept)
+            if outcome is None:
+                raise TooLarge
             return outcome
-        outcome = self._server(case, steps_max)
+        try:
+            outcome = self._server(case, steps_max)
+        except TimeoutError as error:
+            self._keep(key, None)
+            raise Stuck("Neo4j has stopped answering") from error
         # Neo4j can match what a statement creates, and then never ends.
         if re.search("OutOfMemory|MemoryLimit|TimedOut|Terminated", outcome.answers[-1].error):
             raise TooLarge
+        self._keep(key, outcome)
+        return outcome
+
+    def _keep(self, key: bytes, outcome: Outcome | None) -> None:
         self._outcomes.execute("INSERT OR IGNORE INTO outcomes VALUES (?, ?)",
                                (key, pickle.dumps(outcome)))
-        return outcome

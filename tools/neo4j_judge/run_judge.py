@@ -29,7 +29,7 @@ from tools.neo4j_judge.cases import CASES_PER_SEED, FAMILIES, case_of  # noqa: E
 from tools.neo4j_judge.compare import Aspect  # noqa: E402
 from tools.neo4j_judge.judge import Judge  # noqa: E402
 from tools.neo4j_judge.neo4j_server import Neo4jServer, jars  # noqa: E402
-from tools.neo4j_judge.recorded import Recorded  # noqa: E402
+from tools.neo4j_judge.recorded import Recorded, Stuck  # noqa: E402
 from tools.neo4j_judge.servers import Server, run_on_both  # noqa: E402
 
 _CLUSTER_SHARDS = 9
@@ -67,6 +67,8 @@ class Lane:
         self.findings: list[dict[str, Any]] = []
 
     def run(self, addresses: tuple[str, str], stop: threading.Event) -> None:
+        self.counts.clear()
+        self.findings.clear()
         neo4j, graphdb = map(Server, addresses)
         if self._name == "graph":
             neo4j.prepare()
@@ -145,6 +147,22 @@ def _options() -> argparse.Namespace:
     return options
 
 
+def _run_lanes(lanes: list[Lane], options: argparse.Namespace) -> bool:
+    """Returns False if it has to be called again. The lanes then continue with their last seed."""
+    stop = threading.Event()
+    # The servers end before the threads are awaited, which interrupts a long statement.
+    with concurrent.futures.ThreadPoolExecutor() as threads, _started(options) as addresses:
+        try:
+            runs = [threads.submit(lane.run, addresses, stop) for lane in lanes]
+            for run in concurrent.futures.as_completed(runs):
+                run.result()
+        except Stuck:
+            return False
+        finally:
+            stop.set()
+    return True
+
+
 def main() -> int:
     options = _options()
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
@@ -153,16 +171,10 @@ def main() -> int:
     for case in options.numbers:
         numbers["expressions" if case in FAMILIES["expressions"] else "graph"].append(case)
     lanes = [Lane(name, cases, options) for name, cases in numbers.items()]
-    began, stop, status = time.monotonic(), threading.Event(), 0
+    began, status = time.monotonic(), 0
     try:
-        # The servers end before the threads are awaited, which interrupts a long statement.
-        with concurrent.futures.ThreadPoolExecutor() as threads, _started(options) as addresses:
-            try:
-                runs = [threads.submit(lane.run, addresses, stop) for lane in lanes]
-                for run in concurrent.futures.as_completed(runs):
-                    run.result()
-            finally:
-                stop.set()
+        while not _run_lanes(lanes, options):
+            print("Neo4j has stopped answering; both servers start anew", flush=True)
     except (OSError, Failure) as error:
         print(f"FAILED: {error}")
         status = 1
