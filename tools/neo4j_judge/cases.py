@@ -17,7 +17,7 @@ FAMILIES = {"reads": range(100), "writes": range(100, 200), "transactions": rang
 _EXPRESSION_VARIANTS = 10
 _GRAPH_VARIANTS = 5
 _CASES_PER_GRAPH = 10
-_ADDITIONS_MAX = 40  # Neo4j needs minutes to plan a sum of hundreds of parameters.
+_ADDITIONS_MAX = 40  # The grammar of regular expressions can give sums of hundreds of parameters.
 
 
 class Ending(enum.Enum):

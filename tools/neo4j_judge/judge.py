@@ -174,10 +174,14 @@ class Judge:
             if not changes(neo4j, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
             for attempt in range(_SHUFFLES):
-                neo4j = variant(functools.partial(writes.with_shuffled_rows, attempt=attempt))[0]
-                if not neo4j.answers[-1].error.endswith("SyntaxError") and changes(
-                        finding.neo4j, neo4j):
+                neo4j, graphdb = variant(
+                    functools.partial(writes.with_shuffled_rows, attempt=attempt))
+                if neo4j.answers[-1].error.endswith("SyntaxError"):
+                    break
+                if changes(finding.neo4j, neo4j):
                     return _UNSPECIFIED_ORDER
+                if interleaves and changes(finding.graphdb, graphdb):
+                    return _LISTED + known.OVERLAPPING_ROWS
         return ""
 
     def _excuse_of_part(self, finding: Finding) -> str:

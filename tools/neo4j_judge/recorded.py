@@ -45,7 +45,7 @@ class Recorded:
         except TimeoutError as error:
             self._keep(key, None)
             raise Stuck("Neo4j has stopped answering") from error
-        # Neo4j can match what a statement creates, and then never ends.
+        # Such an error says nothing about the right answer.
         if re.search("OutOfMemory|MemoryLimit|TimedOut|Terminated", outcome.answers[-1].error):
             raise TooLarge
         self._keep(key, outcome)

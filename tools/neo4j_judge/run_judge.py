@@ -99,6 +99,9 @@ class Lane:
             if not finding:
                 return []
             shrunk = judge.shrink_if_new(finding)
+        except TimeoutError as error:
+            raise Failure("GraphDB has stopped answering\n"
+                          f"replay: {self._replay(seed, number)}") from error
         except (OSError, Failure) as error:
             raise Failure(f"{error}\nreplay: {self._replay(seed, number)}") from error
         return [{"harm": list(Aspect).index(finding.difference.aspect), "shrunk": bool(shrunk),
