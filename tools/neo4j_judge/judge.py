@@ -19,6 +19,7 @@ _UNSPECIFIED_ORDER = "unspecified: order of rows"
 _UNSPECIFIED_ERROR = "unspecified: which of two errors comes first"
 _STATIC = (Aspect.NOTIFICATION, Aspect.COLUMNS, Aspect.QUERY_TYPE)  # they do not depend on values
 _LAZY = re.compile(r"CASE |coalesce\(")  # these must skip an operand that they do not need
+_OPTIONAL_PATH = re.compile(r"OPTIONAL MATCH \w+ = \(\w+\) WHERE ")
 _SHUFFLES = 8
 _SHRINK_RUNS_MAX = 250
 _SYMPTOM_CHARACTERS = 40
@@ -124,7 +125,8 @@ class Judge:
         if finding.case.graph is None:
             return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
         try:
-            return self._excuse_of_deletion(finding) or self._excuse_of_order(finding)
+            return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
+                    self._excuse_of_order(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
 
@@ -136,6 +138,17 @@ class Judge:
             map(writes.with_detached_nodes, finding.case.statements)))
         left = [each for each in differences(case, *self._run(case)) if not known.rule_for(each)]
         return "" if left else _LISTED + known.DELETED_ELEMENTS
+
+    def _excuse_of_optional_path(self, finding: Finding) -> str:
+        """Looks for a condition that Neo4j ignores: without it, the servers must agree."""
+        case = finding.case
+        if not any(_OPTIONAL_PATH.search(each.text) for each in case.statements):
+            return ""
+        _, graphdb = self._run(dataclasses.replace(case, statements=tuple(
+            join(_OPTIONAL_PATH.sub(r"\g<0>true OR ", each.text)) for each in case.statements)))
+        left = [each for each in differences(case, finding.neo4j, graphdb)
+                if each.aspect not in _STATIC and not known.rule_for(each)]
+        return "" if left else _LISTED + known.OPTIONAL_PATHS
 
     def _excuse_of_order(self, finding: Finding) -> str:
         """Looks for a server that disagrees with itself if the work is done in another order."""

@@ -190,6 +190,22 @@ class JudgeTest(unittest.TestCase):
             writing = Case(writes.GRAMMAR, (statement,), random_graph("1"), writes=True)
             self.assertEqual(judge.examine(writing) is None, excused)
 
+    def test_deleted_node_is_an_excuse_only_if_detaching_it_helps(self):
+        deleting = Case(writes.GRAMMAR, (join("MATCH (a) DELETE a"), join("MATCH ()-->()")),
+                        random_graph("1"), ending=Ending.COMMIT)
+        for detached, excused in ((1, True), (2, False)):
+            judge = self.judge(lambda case, text: column(1), lambda case, text: column(
+                1 if "-->" not in text else detached if "DETACH" in case.statements[0].text else 2))
+            self.assertEqual(judge.examine(deleting) is None, excused)
+
+    def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):
+        reading = Case(writes.GRAMMAR, (join("OPTIONAL MATCH p = (n) WHERE n.b RETURN p"),),
+                       random_graph("1"))
+        for ignored, excused in ((1, True), (2, False)):
+            judge = self.judge(lambda case, text: column(1),
+                               lambda case, text: column(ignored if "true OR" in text else 2))
+            self.assertEqual(judge.examine(reading) is None, excused)
+
 
 class ServersTest(unittest.TestCase):
     def test_case_ends_where_either_server_fails(self):
@@ -235,9 +251,20 @@ class KnownTest(unittest.TestCase):
     def test_every_rule_has_an_entry_in_the_manual(self):
         section = (ROOT / known.MANUAL).read_text().partition("\n## Differences\n")[2]
         entries = re.findall(r"^\| \[?([^|\]]+?)(?:\]\S+)? \|", section, re.MULTILINE)
-        for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS,
+        for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS, known.OPTIONAL_PATHS,
                       *(rule.entry for rule in known.RULES)):
             self.assertEqual(entries.count(entry), 1, entry)
+
+    def test_rules_accept_only_the_value_that_they_explain(self):
+        def moment(seconds):
+            return Structure(values.DATETIME, [seconds, 0, 0])
+        repeated = "RETURN datetime({datetime: datetime('2024-10-27T02:30'), timezone: 'Z'})"
+        for statement, neo4j, listed, wrong in [
+                ("RETURN split('ab,c', ['', ','])", ["a", "b", "c"], ["ab", "c"], ["ab"]),
+                (repeated, moment(0), moment(3600), moment(7200))]:
+            for graphdb, excused in ((listed, True), (wrong, False)):
+                difference, = found(column(neo4j), column(graphdb), statement)
+                self.assertEqual(known.rule_for(difference) is not None, excused, graphdb)
 
     def test_no_rule_excuses_a_plain_difference(self):
         failure = Answer(error=ARGUMENT, message="no")

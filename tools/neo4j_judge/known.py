@@ -8,12 +8,12 @@ from typing import Any, Callable
 
 from prod.testing.launcher.packstream import Structure
 from tools.neo4j_judge.compare import Aspect, Difference
-from tools.neo4j_judge.values import DURATION, show
+from tools.neo4j_judge.values import DURATION, TIME, show
 
 MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
-DELETED_ELEMENTS = "Deleted elements"
+DELETED_ELEMENTS, OPTIONAL_PATHS = "Deleted elements", "Optional paths"
 _NANOS_APART_MAX = 1000
 _NANOS_OF_FIELDS = (2_629_746 * 10**9, 86_400 * 10**9, 10**9, 1)  # a month has its average length
 
@@ -51,6 +51,24 @@ def _close_durations(a: Any, b: Any) -> bool:
         return False
     first, second = (sum(map(operator.mul, each.fields, _NANOS_OF_FIELDS)) for each in (a, b))
     return math.isclose(first, second, rel_tol=1e-15, abs_tol=_NANOS_APART_MAX)
+
+
+def _an_hour_apart(a: Any, b: Any) -> bool:
+    """Tells whether moving an operand by one hour can explain two unequal results."""
+    if not (isinstance(a, Structure) and isinstance(b, Structure) and a.tag == b.tag):
+        return isinstance(a, bool) and isinstance(b, bool)
+    if a.tag == DURATION:
+        return a.fields[0] == b.fields[0] and a.fields[3] == b.fields[3] and (
+            abs(a.fields[1] - b.fields[1]) <= 1 and
+            abs(a.fields[2] - b.fields[2]) in (0, 3600, 23 * 3600, 24 * 3600, 25 * 3600))
+    hour = 3600 * (10**9 if a.tag == TIME else 1)
+    return bool(abs(a.fields[0] - b.fields[0]) in (hour, 23 * hour) and
+                a.fields[1:] == b.fields[1:])
+
+
+def _split_into_characters(a: Any, b: Any) -> bool:
+    return (isinstance(a, list) and isinstance(b, list) and all(len(each) <= 1 for each in a) and
+            "".join(a) == "".join(b))
 
 
 def _lacks_its_second(a: Any, b: Any) -> bool:
@@ -111,7 +129,7 @@ RULES = [
     Rule("Repeated hours", _ROWS, cells=lambda a, b: show(a).startswith(
         "datetime('2024-10-27T02:") and show(a).replace("+02:00[", "+01:00[") == show(b)),
     Rule("Repeated hours", _ROWS, statement=r"(?=.*(timezone: |duration\.\w+\(|\) [<>=]+ ))"
-         r".*'2024-10-27T02:30('\)|(' \+ ')?\+01:00\[Europe)"),
+         r".*'2024-10-27T02:30('\)|(' \+ ')?\+01:00\[Europe)", cells=_an_hour_apart),
     Rule("Zones with a prefix", (Aspect.ROWS, Aspect.ACCEPTED), statement=r"'(GMT|UTC)\+0"),
     Rule("Negative times", _ROWS,
          statement=r"truncate\('(millennium|century|decade)'.*(-0001|r: -1)"),
@@ -128,7 +146,7 @@ RULES = [
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
     Rule("Empty delimiters", _ROWS, statement=r"split\(.*(\[.*''.*\]|split\()",
-         cells=lambda a, b: isinstance(a, list) and isinstance(b, list)),
+         cells=_split_into_characters),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
@@ -140,8 +158,6 @@ RULES = [
     Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
 
     Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), graphdb="can write only inside"),
-    Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), detail="TransactionStartFailed$",
-         holds=lambda difference: difference.steps[0].text == "BEGIN"),
     Rule(DELETED_ELEMENTS, (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
          holds=lambda difference: any("DELETE " in each.text for each in difference.steps)),
     Rule("Division of a duration", _REFUSED, graphdb="duration cannot be divided by zero"),
@@ -173,7 +189,6 @@ RULES = [
          detail="^(ExecutionFailed|RuntimeUnsupported|UnknownError)",
          neo4j=r"This must not happen|in the slot configuration|^Index \d+ out of bounds|"
                "^key not found"),
-    Rule("Optional paths", _ROWS, statement=r"OPTIONAL MATCH \w+ = \(\w+\) WHERE"),
     Rule("Internal errors", _NEO4J_FAILS, neo4j="^(LIMIT|SKIP): Invalid",
          statement=r"\}\[.*\.\."),
 
@@ -195,8 +210,6 @@ RULES = [
                 "SubqueryVariableShadowing) only from Neo4j"),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from Neo4j",
          holds=lambda difference: difference.follows_write),
-    Rule("Notifications", _NOTIFICATION, detail="^CartesianProduct only from GraphDB",
-         statement=r"\{(\w+: [^{}]*, )?\w+: [^{}]*((COLLECT|COUNT|EXISTS) \{|\)<?-)"),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from GraphDB",
          statement=r"true\)* OR |false\)* AND | OR true| AND false"),
     Rule("Query type", (Aspect.QUERY_TYPE,), detail="^r, r?w$", statement="false"),
