@@ -285,8 +285,15 @@ TEST_F(OperatorsTest, AWriteCountsEachElementOnceAndItsParametersNot) {
         {{"i", Datum::Integer(i)}, {"v", Datum::List(DatumList(1000, Datum::Float(0.5)))}}));
   }
   (options_.parameters["rows"] = Datum::List(std::move(rows))).MarkKeptByStatement();
-  const auto fits = [this](size_t megabytes, absl::string_view text) {
-    options_.execute.limits.memory_bytes_max = megabytes << 20;
+  struct Budget final : ExecutionHost {
+    absl::Status HoldMemory(size_t bytes) override {
+      return bytes > most ? absl::ResourceExhaustedError("budget") : absl::OkStatus();
+    }
+    size_t most = 0;
+  } budget;
+  options_.execute.host = &budget;
+  const auto fits = [&](size_t megabytes, absl::string_view text) {
+    budget.most = megabytes << 20;
     return RunQuery(graph_, text, options_).ok();
   };
   const char* const insert =
@@ -298,6 +305,10 @@ TEST_F(OperatorsTest, AWriteCountsEachElementOnceAndItsParametersNot) {
     EXPECT_FALSE(fits(7, text)) << text;
     EXPECT_TRUE(fits(10, text)) << text;
   }
+  // The statement's own limit leaves out the nodes that a write fetches late, as in cfc64e6.
+  ASSERT_TRUE(fits(10, insert));
+  options_.execute.limits.memory_bytes_max = 4 << 20;
+  EXPECT_TRUE(fits(10, link));
 }
 
 TEST_F(OperatorsTest, AQuantifiedPathNeedsMemoryInProportionToItsLength) {

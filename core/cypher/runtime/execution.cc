@@ -176,9 +176,10 @@ void ExecutionContext::KeepInterned(const Datum& element) {
 void ExecutionContext::Recount(const Datum& element) {
   size_t& counted = CountedBytes(element);
   if (counted == 0) return;
-  Release(counted);
-  counted = element.MemoryBytes();
+  const size_t before = std::exchange(counted, element.MemoryBytes());
+  Release(before);
   Keep(counted);
+  grown_bytes_ += static_cast<int64_t>(counted) - static_cast<int64_t>(before);
 }
 
 NodeRef ExecutionContext::NodeById(ElementId id) {
@@ -387,7 +388,8 @@ void ExecutionContext::NoteSpill() {
 absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
   const auto hold = [&] {
     const size_t most = options_.limits.memory_bytes_max;
-    if (memory_used_ > most || kept > most - memory_used_) return OutOfMemory();
+    const size_t used = memory_used_ - static_cast<size_t>(std::max<int64_t>(grown_bytes_, 0));
+    if (used > most || kept > most - used) return OutOfMemory();
     return host().HoldMemory(memory_used_ + kept + building + spilled.buffer_bytes);
   };
   absl::Status status = hold();

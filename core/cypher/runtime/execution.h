@@ -280,6 +280,9 @@ class ExecutionContext {
   size_t memory_used_ = 0;
   size_t memory_peak_ = 0;
   size_t cache_bytes_ = 0;  // a part of memory_used_
+  // The part of memory_used_ by which records have grown since they were interned. It counts
+  // towards the node's budget, but not towards memory_bytes_max, which released writes rely on.
+  int64_t grown_bytes_ = 0;
   size_t work_ = 0;
   uint64_t spent_at_yield_ = 0;      // EvalContext::spent
   uint64_t spent_at_interrupt_ = 0;  // likewise
