@@ -9,6 +9,35 @@
 namespace graphdb::cypher {
 namespace {
 
+void AppendVariables(const PathPattern& path, std::vector<absl::string_view>& to);
+
+// NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
+void AppendPatternVariables(const Expr& expr, std::vector<absl::string_view>& to) {
+  if (expr.pattern != nullptr) AppendVariables(*expr.pattern, to);
+  for (const ExprPtr& arg : expr.args) {
+    if (arg != nullptr) AppendPatternVariables(*arg, to);
+  }
+  if (expr.subquery == nullptr) return;
+  for (const SingleQuery& part : expr.subquery->parts) {
+    for (const Clause& clause : part.clauses) {
+      const auto* const match = std::get_if<MatchClause>(&clause.body);
+      if (match == nullptr) continue;
+      for (const PathPattern& path : match->paths) AppendVariables(path, to);
+      if (match->where != nullptr) AppendPatternVariables(*match->where, to);
+    }
+  }
+}
+
+// As in Neo4j, the variables of the patterns within its properties and conditions count too.
+// NOLINTNEXTLINE(misc-no-recursion)
+void AppendVariables(const PathPattern& path, std::vector<absl::string_view>& to) {
+  std::vector<const Expr*> exprs;
+  ForEachExpr(path, [&exprs](const Expr& expr) { exprs.push_back(&expr); });
+  for (const Expr* expr : exprs) AppendPatternVariables(*expr, to);
+  for (const NodePattern& node : path.nodes) to.push_back(node.variable);
+  for (const RelationshipPattern& hop : path.relationships) to.push_back(hop.variable);
+}
+
 // The number of groups of paths that share no variable with each other.
 size_t CountComponents(const std::vector<PathPattern>& paths) {
   std::vector<size_t> parents(paths.size());
@@ -20,13 +49,13 @@ size_t CountComponents(const std::vector<PathPattern>& paths) {
   size_t components = paths.size();
   std::map<absl::string_view, size_t> first_paths;
   for (size_t path = 0; path < paths.size(); ++path) {
-    const auto join = [&](const auto& element) {
-      if (element.variable.empty()) return;
-      const size_t other = root(first_paths.emplace(element.variable, path).first->second);
+    std::vector<absl::string_view> variables;
+    AppendVariables(paths[path], variables);
+    for (const absl::string_view variable : variables) {
+      if (variable.empty()) continue;
+      const size_t other = root(first_paths.emplace(variable, path).first->second);
       if (std::exchange(parents[root(path)], other) != other) --components;
-    };
-    std::ranges::for_each(paths[path].nodes, join);
-    std::ranges::for_each(paths[path].relationships, join);
+    }
   }
   return components;
 }

@@ -68,16 +68,6 @@ class InTransactionsOperator : public Operator {
   }
 
   Task<absl::Status> Start() {
-    if (!context_.host().RunsTransactions()) {
-      // Libraries look for this code and these phrases, and then use an auto-commit transaction.
-      co_return WithNeo4jCode(
-          RuntimeError("SemanticError", "InvalidClauseComposition",
-                       "CALL { } IN TRANSACTIONS cannot run inside an explicit transaction: it "
-                       "runs only in an implicit transaction, and the client tried to execute in "
-                       "an explicit transaction",
-                       plan_.query->begin),
-          "DatabaseError.Transaction.TransactionStartFailed");
-    }
     if (plan_.batches->concurrent) GRAPHDB_CO_RETURN_IF_ERROR(co_await ChooseConcurrency());
     group_rows_ = kRowsPerTransactionDefault;
     const Expr* const rows = plan_.batches->rows.get();
@@ -109,6 +99,16 @@ class InTransactionsOperator : public Operator {
   }
 
   Task<absl::Status> RunGroups() {
+    if (!context_.host().RunsTransactions()) {
+      // Libraries look for this code and these phrases, and then use an auto-commit transaction.
+      co_return WithNeo4jCode(
+          RuntimeError("SemanticError", "InvalidClauseComposition",
+                       "CALL { } IN TRANSACTIONS cannot run inside an explicit transaction: it "
+                       "runs only in an implicit transaction, and the client tried to execute in "
+                       "an explicit transaction",
+                       plan_.query->begin),
+          "DatabaseError.Transaction.TransactionStartFailed");
+    }
     const bool started = !broken_;
     std::vector<absl::Status> statuses(groups_.size());
     if (started) {

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -386,7 +387,7 @@ struct CreateNode : PlanNode {
 };
 
 struct SetNode : PlanNode {
-  const std::vector<SetItem>* items = nullptr;
+  std::span<const SetItem> items;
   bool remove = false;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PLAIN_ACCESS
@@ -402,13 +403,14 @@ struct DeleteNode : PlanNode {
 
 // The second child matches the pattern for one row.
 struct MergeNode : PlanNode {
-  // The child that computes the patterns in some SET items; 0 if they have none.
-  struct Patterns {
+  // Consecutive SET items, and the child that computes their patterns; 0 if they have none.
+  struct Stage {
+    std::span<const SetItem> items;
     size_t child = 0;
     int argument = 0;
   };
-  Patterns on_create;
-  Patterns on_match;
+  std::vector<Stage> on_create;
+  std::vector<Stage> on_match;
   int argument = 0;
   const MergeClause* merge = nullptr;
   bool batched = false;   // the pattern is one node with properties: a batch is searched at once

@@ -52,6 +52,11 @@ TEST_F(OperatorsTest, ABatchOfRowsIsOneSearch) {
   EXPECT_EQ(merged.calls.scan_pages, 1);
 }
 
+// Neo4j fails internally here. The result is the one that it gives for the same items in a SET.
+TEST_F(OperatorsTest, APatternInOnCreateSeesTheEarlierItems) {
+  EXPECT_EQ(Value("MERGE (a:Q) ON CREATE SET a:L, a.n = COUNT { (:L) } RETURN a.n"), "1");
+}
+
 TEST_F(OperatorsTest, RowsThatCannotWaitForTheLastBatchGoOnWithANotification) {
   bool notified = false;
   options_.host.notify = [&notified](const Notification& one) {

@@ -272,7 +272,7 @@ void CreateNode::DeclareReads(DemandWalk& walk, Demand& demand) {
 
 void SetNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   std::vector<const Expr*> exprs;
-  AppendExprs(*items, exprs);
+  AppendExprs(items, exprs);
   walk.ReadAll(exprs, demand);
   demand.counts = true;
 }

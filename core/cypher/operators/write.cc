@@ -57,11 +57,11 @@ class SetOrRemove : public EagerOperator {
   Task<absl::Status> Apply(std::vector<Batch>& batches) override {
     Writer writer(context_);
     std::vector<const Expr*> exprs;
-    AppendExprs(*plan_.items, exprs);
+    AppendExprs(plan_.items, exprs);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Prefetch(batches, exprs));
     for (Batch& batch : batches) {
       for (size_t i = 0; i < batch.rows(); ++i) {
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(*plan_.items, plan_.remove, batch.row(i)));
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(plan_.items, plan_.remove, batch.row(i)));
       }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));
     }
@@ -356,14 +356,12 @@ class Merge : public EagerOperator {
       GRAPHDB_CO_RETURN_IF_ERROR(
           co_await writer.CreatePath(merge.path, one.row(0), /*merges=*/true));
       if (plan_.batched) matches_.Note(one.row(0)[node_.slot].node());
-      GRAPHDB_CO_RETURN_IF_ERROR(
-          co_await Set(writer, merge.on_create, plan_.on_create, one.row(0)));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await Set(writer, plan_.on_create, one.row(0)));
       found.push_back(std::move(one));
     } else {
       for (Batch& batch : found) {
         for (size_t i = 0; i < batch.rows(); ++i) {
-          GRAPHDB_CO_RETURN_IF_ERROR(
-              co_await Set(writer, merge.on_match, plan_.on_match, batch.row(i)));
+          GRAPHDB_CO_RETURN_IF_ERROR(co_await Set(writer, plan_.on_match, batch.row(i)));
         }
       }
     }
@@ -375,20 +373,30 @@ class Merge : public EagerOperator {
         results.back().Add(batch.row(i));
       }
     }
+    co_return co_await Flush(writer);
+  }
+
+  Task<absl::Status> Flush(Writer& writer) {
     for (const auto& [id, node] : writer.changed_nodes()) {
       if (plan_.batched) matches_.Note(node);
     }
-    co_return co_await writer.Flush();
+    return writer.Flush();
   }
 
-  Task<absl::Status> Set(Writer& writer, const std::vector<SetItem>& items,
-                         MergeNode::Patterns patterns, Datum* row) {
-    if (patterns.child == 0) co_return co_await writer.Set(items, false, row);
-    Batch one(plan_.width);
-    one.Add(row);
-    GRAPHDB_CO_RETURN_IF_ERROR(
-        co_await PassThrough(context_, plan_, patterns.child, patterns.argument, &one));
-    co_return co_await writer.Set(items, false, one.row(0));
+  Task<absl::Status> Set(Writer& writer, const std::vector<MergeNode::Stage>& stages, Datum* row) {
+    for (const MergeNode::Stage& stage : stages) {
+      if (stage.child == 0) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(stage.items, false, row));
+        continue;
+      }
+      if (&stage != &stages.front()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Flush(writer));
+      Batch one(plan_.width);
+      one.Add(row);
+      GRAPHDB_CO_RETURN_IF_ERROR(
+          co_await PassThrough(context_, plan_, stage.child, stage.argument, &one));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(stage.items, false, one.row(0)));
+    }
+    co_return absl::OkStatus();
   }
 
   // Refuses before the search what could not be created.

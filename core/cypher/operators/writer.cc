@@ -33,7 +33,13 @@ absl::Status CheckMergedProperties(const DatumMap& properties, uint32_t offset) 
   return absl::OkStatus();
 }
 
-void AppendExprs(const std::vector<SetItem>& items, std::vector<const Expr*>& to) {
+size_t LengthOfRun(std::span<const SetItem> items, bool remove) {
+  size_t length = 1;
+  while (!remove && length < items.size() && ContinuesRun(items[0], items[length])) ++length;
+  return length;
+}
+
+void AppendExprs(std::span<const SetItem> items, std::vector<const Expr*>& to) {
   for (const SetItem& item : items) {
     to.push_back(item.target.get());
     if (item.key != nullptr) to.push_back(item.key.get());
@@ -339,10 +345,9 @@ Task<absl::Status> Writer::SetRun(std::span<const SetItem> items, bool remove, D
   co_return WithOffset(status, first.begin);
 }
 
-Task<absl::Status> Writer::Set(const std::vector<SetItem>& items, bool remove, Datum* row) {
+Task<absl::Status> Writer::Set(std::span<const SetItem> items, bool remove, Datum* row) {
   for (std::span<const SetItem> rest = items; !rest.empty();) {
-    size_t length = 1;
-    while (!remove && length < rest.size() && ContinuesRun(rest[0], rest[length])) ++length;
+    const size_t length = LengthOfRun(rest, remove);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await SetRun(rest.first(length), remove, row));
     rest = rest.subspan(length);
   }

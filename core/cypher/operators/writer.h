@@ -32,7 +32,7 @@ class Writer {
 
   // An item sees what those before it have changed, except within a run of assignments to single
   // properties of one element, whose right sides are all evaluated first.
-  Task<absl::Status> Set(const std::vector<SetItem>& items, bool remove, Datum* row);
+  Task<absl::Status> Set(std::span<const SetItem> items, bool remove, Datum* row);
   // Sends the elements that Set changed.
   Task<absl::Status> Flush();
   const std::map<ElementId, NodeRef>& changed_nodes() const { return dirty_nodes_; }
@@ -62,8 +62,11 @@ class Writer {
 // Null equals nothing, so a MERGE that asks for it would create a new element every time.
 absl::Status CheckMergedProperties(const DatumMap& properties, uint32_t offset);
 
+// The number of items at the front whose right sides Writer::Set evaluates before it assigns any.
+size_t LengthOfRun(std::span<const SetItem> items, bool remove);
+
 // All expressions that `items` and `paths` evaluate.
-void AppendExprs(const std::vector<SetItem>& items, std::vector<const Expr*>& to);
+void AppendExprs(std::span<const SetItem> items, std::vector<const Expr*>& to);
 void AppendExprs(const PathPattern& path, std::vector<const Expr*>& to);
 
 }  // namespace graphdb::cypher

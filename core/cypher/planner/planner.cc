@@ -272,22 +272,11 @@ PlanPtr Planner::Plan(PlanPtr plan, const CreateClause& create) {
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const SetClause& set) {
-  std::vector<const Expr*> exprs;
-  AppendExprs(set.items, exprs);
-  plan = PlanSubqueries(std::move(plan), exprs);
-  auto node = Make<SetNode>(std::move(plan));
-  node->items = &set.items;
-  return node;
+  return PlanItems(std::move(plan), set.items, /*remove=*/false);
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const RemoveClause& remove) {
-  std::vector<const Expr*> exprs;
-  AppendExprs(remove.items, exprs);
-  plan = PlanSubqueries(std::move(plan), exprs);
-  auto node = Make<SetNode>(std::move(plan));
-  node->items = &remove.items;
-  node->remove = true;
-  return node;
+  return PlanItems(std::move(plan), remove.items, /*remove=*/true);
 }
 
 PlanPtr Planner::Plan(PlanPtr plan, const MergeClause& merge) {

@@ -62,7 +62,8 @@ class Planner {
   // As PlanQuery, but it leaves the state of the outer query as it was.
   PlanPtr PlanInner(const Query& query, int argument);
   PlanPtr PlanReduce(PlanPtr plan, const Expr& reduce);
-  MergeNode::Patterns PlanMergeItems(MergeNode& merge, const std::vector<SetItem>& items);
+  PlanPtr PlanItems(PlanPtr plan, std::span<const SetItem> items, bool remove);
+  std::vector<MergeNode::Stage> PlanMergeItems(MergeNode& merge, std::span<const SetItem> items);
 
   PlanPtr PlanProjected(PlanPtr plan, const ProjectionClause& projection);
   PlanPtr PlanWhere(PlanPtr plan, const Expr* where);

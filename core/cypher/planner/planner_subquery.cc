@@ -1,4 +1,4 @@
-// CALL, FOREACH, LOAD CSV, and reduce() with a pattern inside.
+// CALL, FOREACH, LOAD CSV, and reduce() and items of SET with a pattern inside.
 #include <algorithm>
 #include <utility>
 
@@ -9,6 +9,35 @@
 #include "core/cypher/planner/planner_internal.h"
 
 namespace graphdb::cypher {
+namespace {
+
+std::vector<const Expr*> ExprsOf(std::span<const SetItem> items) {
+  std::vector<const Expr*> exprs;
+  AppendExprs(items, exprs);
+  return exprs;
+}
+
+bool HasPatterns(std::span<const SetItem> items) {
+  return std::ranges::any_of(ExprsOf(items), [](const Expr* expr) { return NeedsPlan(*expr); });
+}
+
+// A pattern must see what the earlier items have changed, so each run that has one begins a stage.
+std::vector<std::span<const SetItem>> StagesOf(std::span<const SetItem> items, bool remove) {
+  std::vector<std::span<const SetItem>> stages;
+  while (!items.empty()) {
+    size_t length = LengthOfRun(items, remove);
+    while (length < items.size()) {
+      const size_t next = LengthOfRun(items.subspan(length), remove);
+      if (HasPatterns(items.subspan(length, next))) break;
+      length += next;
+    }
+    stages.push_back(items.first(length));
+    items = items.subspan(length);
+  }
+  return stages;
+}
+
+}  // namespace
 
 PlanPtr Planner::PlanInner(const Query& query, int argument) {
   const std::set<int> bound = bound_;
@@ -96,17 +125,28 @@ PlanPtr Planner::PlanReduce(PlanPtr plan, const Expr& reduce) {
   return node;
 }
 
-// The items may name what the MERGE binds, so their patterns are computed after it has matched.
-MergeNode::Patterns Planner::PlanMergeItems(MergeNode& merge, const std::vector<SetItem>& items) {
-  std::vector<const Expr*> exprs;
-  AppendExprs(items, exprs);
-  MergeNode::Patterns patterns;
-  if (std::none_of(exprs.begin(), exprs.end(), [](const Expr* expr) { return NeedsPlan(*expr); })) {
-    return patterns;
+PlanPtr Planner::PlanItems(PlanPtr plan, std::span<const SetItem> items, bool remove) {
+  for (const std::span<const SetItem> stage : StagesOf(items, remove)) {
+    auto node = Make<SetNode>(PlanSubqueries(std::move(plan), ExprsOf(stage)));
+    node->items = stage;
+    node->remove = remove;
+    plan = std::move(node);
   }
-  patterns.child = merge.children.size();
-  merge.children.push_back(PlanSubqueries(ArgumentPlan(&patterns.argument), exprs));
-  return patterns;
+  return plan;
+}
+
+// The items may name what the MERGE binds, so their patterns are computed after it has matched.
+std::vector<MergeNode::Stage> Planner::PlanMergeItems(MergeNode& merge,
+                                                      std::span<const SetItem> items) {
+  std::vector<MergeNode::Stage> stages;
+  for (const std::span<const SetItem> part : StagesOf(items, /*remove=*/false)) {
+    MergeNode::Stage& stage = stages.emplace_back();
+    stage.items = part;
+    if (!HasPatterns(part)) continue;
+    stage.child = merge.children.size();
+    merge.children.push_back(PlanSubqueries(ArgumentPlan(&stage.argument), ExprsOf(part)));
+  }
+  return stages;
 }
 
 }  // namespace graphdb::cypher
