@@ -186,6 +186,8 @@ class Judge:
             neo4j, graphdb = self._run(dataclasses.replace(case, eager=True))
             if not changes(neo4j, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
+            if agree(finding.neo4j, variant(writes.with_set_row_by_row)[1]):
+                return _LISTED + known.OVERLAPPING_ROWS
             for attempt in range(_SHUFFLES):
                 neo4j, graphdb = variant(
                     functools.partial(writes.with_shuffled_rows, attempt=attempt))

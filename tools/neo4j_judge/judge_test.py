@@ -259,12 +259,9 @@ class KnownTest(unittest.TestCase):
         def moment(seconds):
             return Structure(values.DATETIME, [seconds, 0, 0])
         repeated = "RETURN datetime({datetime: datetime('2024-10-27T02:30'), timezone: 'Z'})"
-        for statement, neo4j, listed, wrong in [
-                ("RETURN split('ab,c', ['', ','])", ["a", "b", "c"], ["ab", "c"], ["ab"]),
-                (repeated, moment(0), moment(3600), moment(7200))]:
-            for graphdb, excused in ((listed, True), (wrong, False)):
-                difference, = found(column(neo4j), column(graphdb), statement)
-                self.assertEqual(known.rule_for(difference) is not None, excused, graphdb)
+        for seconds, excused in ((3600, True), (7200, False)):
+            difference, = found(column(moment(0)), column(moment(seconds)), repeated)
+            self.assertEqual(known.rule_for(difference) is not None, excused, seconds)
 
     def test_no_rule_excuses_a_plain_difference(self):
         failure = Answer(error=ARGUMENT, message="no")

@@ -66,11 +66,6 @@ def _an_hour_apart(a: Any, b: Any) -> bool:
                 a.fields[1:] == b.fields[1:])
 
 
-def _split_into_characters(a: Any, b: Any) -> bool:
-    return (isinstance(a, list) and isinstance(b, list) and all(len(each) <= 1 for each in a) and
-            "".join(a) == "".join(b))
-
-
 def _lacks_its_second(a: Any, b: Any) -> bool:
     """Tells whether Neo4j has given 1 s + x for a duration x between -1 s and 0."""
     return (all(isinstance(each, Structure) and each.tag == DURATION for each in (a, b)) and
@@ -145,8 +140,6 @@ RULES = [
          cells=operator.eq),
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
-    Rule("Empty delimiters", _ROWS, statement=r"split\(.*(\[.*''.*\]|split\()",
-         cells=_split_into_characters),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
@@ -157,7 +150,8 @@ RULES = [
     Rule("Regular expressions", _ROWS, statement=r"[^ -~].* =~ .*\\\\[bB]"),
     Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
 
-    Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR), graphdb="can write only inside"),
+    Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR, Aspect.GRAPH),
+         graphdb="can write only inside"),
     Rule(DELETED_ELEMENTS, (Aspect.REFUSED, *_NEO4J_FAILS), detail="EntityNotFound",
          holds=lambda difference: any("DELETE " in each.text for each in difference.steps)),
     Rule("Division of a duration", _REFUSED, graphdb="duration cannot be divided by zero"),
@@ -195,6 +189,8 @@ RULES = [
     Rule("Error codes", _ERROR, detail="^ExecutionFailed, (Argument|Type|ConstraintValid)"),
     Rule("Error codes", _ERROR, detail="^SyntaxError, (Argument|Type)Error",
          neo4j="not describing a valid point|must be a number in the range"),
+    Rule("Other error codes", _ERROR, detail="^ExecutionFailed, TransactionStartFailed",
+         neo4j="^Expected transaction state to be empty"),
     Rule("Other error codes", _ERROR, detail="^ArgumentError, Type", graphdb="a list with null"),
     Rule("Other error codes", _ERROR, detail="^(Type|Argument)Error, SyntaxError",
          statement=r"\(\{\w+: .*, timezone: ", graphdb="unknown time zone|an offset must be"),
@@ -205,9 +201,13 @@ RULES = [
     Rule("Other error codes", _ERROR, neo4j=r"node `\w+` is missing",
          graphdb="MERGE can't use null"),
     Rule("Counters", (Aspect.COUNTERS,), detail="properties-set", statement=_SET_TWICE),
+    Rule("Counters", (Aspect.COUNTERS,), detail="^nodes-deleted$",
+         statement="DELETE .*IN TRANSACTIONS OF",
+         holds=lambda difference: difference.neo4j.counters.get("nodes-deleted", 0) >
+         difference.graphdb.counters.get("nodes-deleted", 0) > 0),
     Rule("Notifications", _NOTIFICATION,
          detail="^(FeatureDeprecationWarning|UnboundedVariableLengthPattern|"
-                "SubqueryVariableShadowing) only from Neo4j"),
+                "SubqueryVariableShadowing|ExhaustiveShortestPath) only from Neo4j"),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from Neo4j",
          holds=lambda difference: difference.follows_write),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from GraphDB",

@@ -206,6 +206,14 @@ def with_one_row_per_set(statement: Term) -> Term:
     return _with_set_clauses(statement, lambda items: join("WITH * LIMIT 1 SET ", items))
 
 
+def with_set_row_by_row(statement: Term) -> Term:
+    """Lets the patterns in each SET see what it has written for earlier rows."""
+    if statement.parts[:1] == ("SET",) and _PATTERN.search(statement.text):
+        return join("WITH * CALL (*) { ", statement, " }")
+    return dataclasses.replace(statement, parts=tuple(
+        part if isinstance(part, str) else with_set_row_by_row(part) for part in statement.parts))
+
+
 def with_detached_nodes(statement: Term) -> Term:
     return dataclasses.replace(statement, parts=tuple(
         re.sub(r"((NO)?DETACH )?DELETE\b", "DETACH DELETE", part) if isinstance(part, str)

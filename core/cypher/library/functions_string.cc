@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/text_search.h"
@@ -88,6 +89,23 @@ Result Right(EvalContext&, const Datum* args, size_t) {
 
 Result Split(EvalContext& context, const Datum* args, size_t count);
 
+// With an empty delimiter among others, Neo4j removes the others and splits the rest.
+Result SplitRestIntoCharacters(EvalContext& context, std::string text,
+                               const DatumList& delimiters) {
+  const auto is_all = [&text](const Datum& one) { return one.string() == text; };
+  if (!text.empty() && std::ranges::any_of(delimiters, is_all)) {
+    return Datum::List({Datum::String(""), Datum::String("")});
+  }
+  const bool was_empty = text.empty();
+  for (const Datum& one : delimiters) {
+    GRAPHDB_RETURN_IF_ERROR(CountWork(context, 1 + text.size()));
+    if (!one.string().empty()) text = absl::StrReplaceAll(text, {{one.string(), ""}});
+  }
+  if (text.empty() && !was_empty) return Datum::List({});
+  const Datum args[] = {Datum::String(std::move(text)), Datum::String("")};
+  return Split(context, args, 2);
+}
+
 // At each position, the first delimiter of the list that matches is taken.
 Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList& delimiters) {
   size_t bytes = 0;
@@ -101,11 +119,14 @@ Result SplitAtAny(EvalContext& context, absl::string_view text, const DatumList&
     const Datum args[] = {Datum::String(std::string(text)), delimiters[0]};
     return Split(context, args, 2);
   }
+  if (std::ranges::any_of(delimiters, [](const Datum& one) { return one.string().empty(); })) {
+    return SplitRestIntoCharacters(context, std::string(text), delimiters);
+  }
   DatumList parts;
   for (size_t begin = 0, at = 0; at <= text.size();) {
     GRAPHDB_RETURN_IF_ERROR(CountWork(context, bytes));
     const auto found = std::find_if(delimiters.begin(), delimiters.end(), [&](const Datum& one) {
-      return !one.string().empty() && absl::StartsWith(text.substr(at), one.string());
+      return absl::StartsWith(text.substr(at), one.string());
     });
     if (found == delimiters.end() && at < text.size()) {
       ++at;
