@@ -120,3 +120,26 @@ export async function overload(job, [cluster]) {
   }));
   return answers / job.seconds;
 }
+
+// Clients of some nodes write and read by key. Returns the times of the calls that succeeded
+// within `seconds`, which begin `after` the start.
+export async function keyedValues(job, [cluster]) {
+  const begin = performance.now() + 1000 * job.after;
+  const end = begin + 1000 * job.seconds;
+  const samples = { writes: [], reads: [] };
+  const statements = {
+    writes: 'MERGE (v:Value {key: $key}) SET v.text = $text',
+    reads: 'MATCH (v:Value {key: $key}) RETURN v.text',
+  };
+  await Promise.all(times(job.clients, async client => {
+    for (let serial = 0; performance.now() < end; ++serial) {
+      const parameters = { key: `${client}-${serial % IDS}`, text: randomUUID().padEnd(3000, 'x') };
+      for (const [kind, text] of Object.entries(statements)) {
+        const [ms, records] = await timed(() =>
+          cluster.run(text, parameters, job.nodes[client % job.nodes.length]).catch(() => null));
+        if (records && performance.now() > begin && performance.now() < end) samples[kind].push(ms);
+      }
+    }
+  }));
+  return samples;
+}

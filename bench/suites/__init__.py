@@ -1,11 +1,11 @@
 """All suites by name, in the order of docs/performance.md."""
 
-from bench.suites import (aged, answers, drivers, graph, live_migration, migration, operations,
-                          orders, points, queries, schema, search, statements, writes)
+from bench.suites import (aged, answers, drivers, graph, gray, live_migration, migration,
+                          operations, orders, points, queries, schema, search, statements, writes)
 
 SUITES = {suite.name: suite for suite in (
     points.ETCD, points.CPU, points.LOOPS, writes.KEYED, writes.CONTENTION, orders.ORDERS,
     graph.GRAPH, queries.QUERIES, queries.CACHE, queries.LARGE, statements.SMALL_WORK,
     statements.SPILL, search.SEARCH, drivers.BOLT, drivers.OVERLOAD, migration.MIGRATION,
     live_migration.LIVE_MIGRATION, operations.REPAIR, operations.BACKUP, operations.SCRUB,
-    aged.AGED, schema.SCHEMA, answers.ANSWERS, drivers.SIMULATED)}
+    aged.AGED, schema.SCHEMA, gray.GRAY, answers.ANSWERS, drivers.SIMULATED)}

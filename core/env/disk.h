@@ -48,6 +48,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/base/strong_id.h"
+#include "core/env/time.h"
 
 namespace graphdb::env {
 
@@ -91,6 +92,8 @@ class Disk {
   virtual absl::StatusOr<uint64_t> Size(const std::string& name) = 0;
   // The space that is left for this folder or for the engine, whichever has less.
   virtual uint64_t FreeBytes() { return UINT64_MAX; }
+  // How long the device took for the latest WriteSynced, without the wait for the event loop.
+  virtual Duration LastSyncTime() const { return Duration(); }
 };
 
 }  // namespace graphdb::env

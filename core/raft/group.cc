@@ -134,7 +134,7 @@ bool Group::LeadsAndHearsAll() const {
 }
 
 Instant Group::NextDeadline() const {
-  if (role_ != Role::kLeader) return election_deadline_;
+  if (role_ != Role::kLeader) return election_deadline_ + campaign_delay_;
   Instant next = QuorumHeard() + options_.election_timeout;
   if (BeatsItself()) next = std::min(next, next_beat_);
   if (transfer_target_ != kNoReplica) next = std::min(next, transfer_deadline_);

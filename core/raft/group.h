@@ -219,6 +219,10 @@ class Group {
   // Starts a pre-vote now (a node that is preferred and sees no leader). False
   // where it must not: leader already, not a voter, rule L1.
   bool Campaign();
+  // A leader becomes a follower, because it could not hand over.
+  void StepDown();
+  // Every election timeout is longer by `delay`, so that other voters campaign first.
+  void DelayCampaigns(Duration delay) { campaign_delay_ = delay; }
   // Disaster recovery, which is not safe: commits the whole log, `command` unless it is empty, and
   // a config with this replica as the only voter. FailedPrecondition unless `term` is new here.
   absl::Status ForceAlone(Term term, NodeId node, std::string command);
@@ -246,6 +250,8 @@ class Group {
   // Through here no follower lacks an entry that is there (it has answered within an election
   // timeout) or is being sent a snapshot. kNoIndexLimit: no such follower, or not the leader.
   LogIndex FollowersHave() const;
+  // Of a leader: the nodes whose logs lack entries and have not grown for two election timeouts.
+  std::vector<NodeId> StuckFollowers() const;
   bool transferring() const { return transfer_target_ != kNoReplica; }
   LogIndex commit() const { return hard_.commit; }
   LogIndex applied() const { return applied_; }
@@ -402,6 +408,7 @@ class Group {
 
   // Elections.
   Instant election_deadline_;
+  Duration campaign_delay_;
   Instant leader_heard_;
   // Of leader_ in this term: the newest round of its appends, and of all that
   // claimed us. Older than the first, a beat claims nothing; it denies nothing

@@ -88,6 +88,11 @@ bool Group::Campaign() {
   return true;
 }
 
+void Group::StepDown() {
+  if (role_ == Role::kLeader) BecomeFollower(hard_.term, kNoReplica);
+  Checked();
+}
+
 absl::Status Group::ForceAlone(Term term, NodeId node, std::string command) {
   if (term <= hard_.term || restoring_.has_value()) {
     return absl::FailedPreconditionError("the replica has changed since it was examined");

@@ -164,7 +164,7 @@ void Group::SyncProgress() {
     Progress& progress = progress_[id];
     progress = Progress(LogIndex(0), log_.last_index().Next());
     // It has not had its chance to answer yet.
-    progress.heard = now_;
+    progress.heard = progress.advanced = now_;
   }
   if (transfer_target_ != kNoReplica && config_.voters.count(transfer_target_) == 0) {
     transfer_target_ = kNoReplica;
@@ -256,7 +256,7 @@ void Group::OnAppendReply(const Message& m) {
   NoteAnswer(&progress, m.round);
   if (m.reject && HasLostEntries(progress, m)) {
     progress = Progress(LogIndex(0), log_.last_index().Next());
-    progress.heard = now_;
+    progress.heard = progress.advanced = now_;
     seen_.match.clear();
     return;
   }
@@ -271,7 +271,10 @@ void Group::OnAppendReply(const Message& m) {
   }
   if (m.index > log_.last_index()) return;  // not of ours
   const bool advanced = progress.Acknowledge(m.index);
-  if (advanced) progress.round_matched = round_;
+  if (advanced) {
+    progress.round_matched = round_;
+    progress.advanced = now_;
+  }
   const bool matches = progress.match() == m.index;
   // Whom a snapshot was of no use for says so with what was known already.
   if (!advanced && !(matches && progress.state() != ProgressState::kReplicate)) return;
@@ -314,6 +317,17 @@ LogIndex Group::FollowersHave() const {
   return have;
 }
 
+std::vector<NodeId> Group::StuckFollowers() const {
+  std::vector<NodeId> stuck;
+  for (const auto& [id, progress] : progress_) {
+    if (progress.match() < log_.last_index() &&
+        now_ - progress.advanced > options_.election_timeout * 2) {
+      stuck.push_back(config_.NodeOf(id));
+    }
+  }
+  return stuck;
+}
+
 void Group::MaybeCommit() {
   const LogIndex reached = QuorumReached<LogIndex>(
       config_,
@@ -335,6 +349,9 @@ void Group::MaybeCommit() {
 // --- Requests -------------------------------------------------------------------
 
 LogIndex Group::AppendOwn(EntryKind kind, std::string data) {
+  for (auto& [id, progress] : progress_) {
+    if (progress.match() == log_.last_index()) progress.advanced = now_;
+  }
   Entry entry;
   entry.term = hard_.term;
   entry.index = log_.last_index().Next();

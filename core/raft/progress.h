@@ -91,6 +91,7 @@ class Progress {
   // began: what check-quorum and reads count.
   Round round_answered;
   Instant heard;
+  Instant advanced;            // when it last acknowledged an entry, or began to lack one
   uint64_t answer_number = 0;  // of two answers to one round, the earlier has the lower number
   // The leader's round when match last rose. An append of a later round was sent after that.
   Round round_matched;

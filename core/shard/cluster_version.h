@@ -70,6 +70,11 @@ struct Features {
   // More than 256 indexes and constraints, and a large schema in many records (rule X14).
   bool large_schemas = version >= 11;
   bool large_results = version >= 11;  // a write may return more than is kept for retries (rule T7)
+  bool link_probes = version >= 11;    // nodes test the links between them (rule H4)
+  bool clock_steps = version >= 11;    // the time marks record them (rule B5)
+  bool backup_claims = version >= 11;  // a backup target has one writer (rule B12)
+  bool repair_records = version >= 11;  // a finding of damage outlives automatic repair (rule D3)
+  bool import_ids = version >= 11;      // the allocator skips the ids of CSV imports
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

@@ -97,6 +97,10 @@ absl::Status ApplyMarks(const v1::AddMarks& add, const env::KvReader& reader,
            !GRAPHDB_MUTANT("rule-B5.marks-ascend");
   });
   if (marks.empty()) return absl::OkStatus();
+  for (const v1::ClockStep& step : add.steps()) {
+    if (step.timestamp() <= past.last_timestamp() || !FeaturesOf(*state).clock_steps) continue;
+    GRAPHDB_RETURN_IF_ERROR(AppendStep(reader, step, &past));
+  }
   v1::MarkBlock block;
   block.set_clock_ms(past.clock_ms());
   *block.mutable_marks() = PackMarks(marks);
@@ -104,6 +108,18 @@ absl::Status ApplyMarks(const v1::AddMarks& add, const env::KvReader& reader,
   if (past.next_block() == 0) past.set_kept_from(marks.front().timestamp.value());
   past.set_next_block(past.next_block() + 1);
   past.set_last_timestamp(marks.back().timestamp.value());
+  return absl::OkStatus();
+}
+
+absl::Status AppendStep(const env::KvReader& reader, v1::ClockStep step, v1::PastState* past) {
+  if (!past->steps().empty()) {
+    step.set_since_unix_ms(past->steps().rbegin()->to_unix_ms());
+  } else if (past->next_block() > 0) {
+    GRAPHDB_ASSIGN_OR_RETURN(const auto oldest, ReadMarkBlock(reader, past->kept_block()));
+    step.set_since_unix_ms(oldest.front().unix_ms);
+  }
+  *past->add_steps() = std::move(step);
+  if (past->steps_size() > kClockStepsMax) past->mutable_steps()->DeleteSubrange(0, 1);
   return absl::OkStatus();
 }
 
@@ -151,19 +167,20 @@ absl::StatusOr<std::vector<TimeMark>> ReadMarkBlock(const env::KvReader& reader,
 }
 
 absl::StatusOr<std::optional<TimeMark>> StoredMarkBefore(const env::KvReader& reader,
-                                                         const v1::PastState& past,
-                                                         int64_t unix_ms) {
-  // The latest blocks are read in turn, so that an earlier step of the clock cannot mislead.
+                                                         const v1::PastState& past, int64_t unix_ms,
+                                                         SteadyPeriod period) {
+  // The latest blocks are read in turn, so that a step that was not recorded is less likely to
+  // mislead.
   uint64_t end = past.next_block();
   for (size_t i = 0; i < kRecordsPerStepMax() && end > past.kept_block(); ++i) {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<TimeMark> marks, ReadMarkBlock(reader, --end));
-    if (const auto mark = LastMarkBefore(marks, unix_ms)) return mark;
+    if (const auto mark = LastMarkBefore(marks, unix_ms, period)) return mark;
   }
-  const auto late = [unix_ms](const TimeMark& mark) { return mark.unix_ms >= unix_ms; };
+  const auto late = [&](const TimeMark& mark) { return !IsBefore(mark, unix_ms, period); };
   GRAPHDB_ASSIGN_OR_RETURN(end, FirstLateBlock(reader, past.kept_block(), end, late));
   if (end == past.kept_block()) return std::optional<TimeMark>();
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<TimeMark> marks, ReadMarkBlock(reader, end - 1));
-  return LastMarkBefore(marks, unix_ms);
+  return LastMarkBefore(marks, unix_ms, period);
 }
 
 absl::StatusOr<std::vector<TimeMark>> StoredMarksFrom(const env::KvReader& reader,

@@ -27,10 +27,12 @@ absl::Status ApplyBackup(const v1::BackupState& next, const env::KvReader& reade
 void AddCatalogVersion(Timestamp timestamp, v1::MetaStateView* state, env::KvBatch* batch);
 
 absl::StatusOr<std::vector<TimeMark>> ReadMarkBlock(const env::KvReader& reader, uint64_t number);
+// Completes `step` and appends it, after the stored steps if there are any.
+absl::Status AppendStep(const env::KvReader& reader, v1::ClockStep step, v1::PastState* past);
 // Unset if no mark within the retention is that early.
 absl::StatusOr<std::optional<TimeMark>> StoredMarkBefore(const env::KvReader& reader,
-                                                         const v1::PastState& past,
-                                                         int64_t unix_ms);
+                                                         const v1::PastState& past, int64_t unix_ms,
+                                                         SteadyPeriod period);
 // The first marks at or above `from`, of a bounded number of blocks. Empty if there are none.
 absl::StatusOr<std::vector<TimeMark>> StoredMarksFrom(const env::KvReader& reader,
                                                       const v1::PastState& past, Timestamp from);

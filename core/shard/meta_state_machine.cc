@@ -63,7 +63,12 @@ void ApplyFound(const v1::Found& found, v1::MetaStateView* state, MetaApplyResul
 
 void ApplyAllocate(const v1::AllocateIds& allocate, v1::MetaStateView* state,
                    MetaApplyResult* result) {
-  const uint64_t first = state->id_bound() + 1;
+  uint64_t first = state->id_bound() + 1;
+  // A restore or a sorted import may have raised the bound into that range.
+  if (FeaturesOf(*state).import_ids && first >= storage::kImportIdsBegin &&
+      !GRAPHDB_MUTANT("rule-M10.skips-import-ids")) {
+    first = std::max(first, storage::kImportIdsEnd);
+  }
   const bool sound = allocate.count() >= 1 && allocate.count() <= kNumberBlockMax;
   if (!sound || first + allocate.count() >= storage::kPlainIdLimit) {
     Refuse(result, absl::StrCat("allocate ", allocate.count(), " ids after ", first - 1));

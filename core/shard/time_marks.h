@@ -11,6 +11,7 @@
 
 #include "absl/types/span.h"
 #include "core/base/ids.h"
+#include "core/shard/clock_steps.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::shard {
@@ -47,10 +48,15 @@ inline std::vector<TimeMark> UnpackMarks(const v1::TimeMarks& packed) {
 }
 
 // A time excludes its own millisecond, so that it never includes a transaction that began after a
-// client had read its clock. If the clock was set back, the later occurrence counts.
-inline std::optional<TimeMark> LastMarkBefore(absl::Span<const TimeMark> marks, int64_t unix_ms) {
+// client had read its clock.
+inline bool IsBefore(const TimeMark& mark, int64_t unix_ms, const SteadyPeriod& period) {
+  return mark.timestamp < period.first || (mark.timestamp < period.end && mark.unix_ms < unix_ms);
+}
+
+inline std::optional<TimeMark> LastMarkBefore(absl::Span<const TimeMark> marks, int64_t unix_ms,
+                                              const SteadyPeriod& period) {
   for (auto mark = marks.rbegin(); mark != marks.rend(); ++mark) {
-    if (mark->unix_ms < unix_ms) return *mark;
+    if (IsBefore(*mark, unix_ms, period)) return *mark;
   }
   return std::nullopt;
 }

@@ -49,6 +49,9 @@ inline uint64_t CounterOf(uint64_t id) { return MixId(id) & kCounterMax; }
 
 inline constexpr uint64_t kPlainIdLimit = uint64_t{1} << 48;
 inline constexpr uint64_t kPlacedIdLimit = uint64_t{1} << 63;
+// A CSV import chooses its ids in [kImportIdsBegin, kImportIdsEnd). The allocator skips them.
+inline constexpr uint64_t kImportIdsBegin = uint64_t{1} << 40;
+inline constexpr uint64_t kImportIdsEnd = uint64_t{1} << 47;
 inline bool IsPlainId(uint64_t id) { return id != 0 && id < kPlainIdLimit; }
 inline bool IsPlacedId(uint64_t id) { return id >= kPlainIdLimit && id < kPlacedIdLimit; }
 

@@ -258,9 +258,12 @@ void PosixDisk::Sync(env::FileId file, Done done) {
 void PosixDisk::WriteSynced(env::FileId file, uint64_t offset, std::string bytes, Done done) {
   RunSync(
       WorkerOf(file),
-      [opened = Opened(file), offset, bytes = std::move(bytes)] {
-        const absl::Status written = opened.descriptor->WriteThrough(offset, bytes, opened.name);
-        return written.ok() ? SyncData(opened.descriptor->value(), opened.name) : written;
+      [this, opened = Opened(file), offset, bytes = std::move(bytes)] {
+        const auto begun = std::chrono::steady_clock::now();
+        absl::Status status = opened.descriptor->WriteThrough(offset, bytes, opened.name);
+        if (status.ok()) status = SyncData(opened.descriptor->value(), opened.name);
+        last_sync_ns_ = std::chrono::nanoseconds(std::chrono::steady_clock::now() - begun).count();
+        return status;
       },
       std::move(done));
 }

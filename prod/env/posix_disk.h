@@ -15,6 +15,7 @@
 // calls in progress and drops the others.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -54,6 +55,7 @@ class PosixDisk : public env::Disk {
                                    uint64_t bytes) override;
   absl::StatusOr<uint64_t> Size(const std::string& name) override;
   uint64_t FreeBytes() override { return free_bytes_ ? free_bytes_() : UINT64_MAX; }
+  Duration LastSyncTime() const override { return Duration::Nanoseconds(last_sync_ns_); }
 
   // Both are set before the first call. The observer runs on an I/O thread after each sync.
   void SetFreeBytes(std::function<uint64_t()> source) { free_bytes_ = std::move(source); }
@@ -81,6 +83,7 @@ class PosixDisk : public env::Disk {
   const Post post_;
   std::function<uint64_t()> free_bytes_;
   std::function<void(double)> sync_observer_;
+  std::atomic<int64_t> last_sync_ns_ = 0;
   uint64_t next_file_ = 1;
   std::map<env::FileId, OpenedFile> files_;
   std::vector<std::unique_ptr<JobThread>> workers_;

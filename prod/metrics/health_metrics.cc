@@ -10,6 +10,18 @@
 
 namespace graphdb::prod {
 
+void AddFitnessMetrics(const v1::NodeFitness& fitness, Families* out) {
+  for (int number = v1::NodeFitness::NONE + 1; number <= v1::NodeFitness::Fault_MAX; ++number) {
+    const auto fault = static_cast<v1::NodeFitness::Fault>(number);
+    out->Add("graphdb_node_unfit", "1 while this node is unfit for that reason",
+             prometheus::MetricType::Gauge, {{"reason", cluster::FaultName(fault)}},
+             fitness.fault() == fault ? 1 : 0);
+  }
+  out->Gauge("graphdb_clock_offset_seconds",
+             "By how much the clock is ahead of those of the peers; 0 within 2 s",
+             static_cast<double>(fitness.clock_offset_ms()) / 1e3);
+}
+
 void AddHealthMetrics(const v1::ClusterHealth& health, Families* out) {
   if (health.groups().empty()) return;
   constexpr auto kGauge = prometheus::MetricType::Gauge;

@@ -10,5 +10,6 @@ namespace graphdb::prod {
 
 // Adds nothing if `health` is empty.
 void AddHealthMetrics(const v1::ClusterHealth& health, Families* out);
+void AddFitnessMetrics(const v1::NodeFitness& fitness, Families* out);
 
 }  // namespace graphdb::prod

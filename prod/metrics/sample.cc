@@ -130,6 +130,9 @@ std::string SampleText(const Sample& sample) {
   AddRaft(sample.raft, &out);
   AddCollection(sample.raft, &out);
   AddHealthMetrics(sample.health, &out);
+  AddFitnessMetrics(sample.fitness, &out);
+  out.Gauge("process_start_time_seconds", "When the process started, in seconds since 1970",
+            static_cast<double>(sample.started_unix_s));
   out.Counter("graphdb_raft_elections_total", "New terms in all groups since the process started",
               static_cast<double>(sample.elections));
   out.Counter("graphdb_peer_messages_sent_total", "Messages sent to peers",

@@ -60,6 +60,8 @@ struct Sample {
   v1::BackupStatus backup;
   v1::ClusterHealth health;  // empty if it is not known
   v1::NodeScrub scrub;
+  v1::NodeFitness fitness;
+  int64_t started_unix_s = 0;
   v1::MigrationStatus migration;  // empty if there is none, or if it is not known
 };
 

@@ -8,6 +8,9 @@ void AddScrub(const v1::NodeScrub& scrub, Families* out) {
   out->Gauge("graphdb_scrub_damaged",
              "1 while a file or a replica of this node is known to be damaged",
              scrub.record().damage().ByteSizeLong() == 0 ? 0 : 1);
+  out->Gauge("graphdb_scrub_repaired",
+             "1 from an automatic rebuild of this node until `cluster scrub acknowledge`",
+             scrub.repaired() ? 1 : 0);
   const auto is_disputed = [](const v1::NodeScrub::Held& held) { return held.disputed(); };
   out->Gauge("graphdb_scrub_disputed_groups",
              "Groups whose replicas differ while nothing shows which is intact",

@@ -145,6 +145,8 @@ std::string OwnState(const StatusView& view) {
 
 // A node is also degraded through no fault of its own.
 std::string NoteOn(const v1::NodeStatus& node, const v1::ClusterHealth& health) {
+  const int64_t offset_ms = node.fitness().clock_offset_ms();
+  if (node.note().empty() && offset_ms != 0) return cluster::ClockOffsetText(offset_ms);
   if (!node.note().empty() || node.health() != v1::DEGRADED) return node.note();
   std::vector<uint32_t> groups;
   for (const v1::GroupHealth& group : health.groups()) {

@@ -28,6 +28,7 @@ using Clock = std::chrono::steady_clock;
 using Latency = absl::StatusOr<Clock::duration>;
 
 constexpr std::chrono::milliseconds kGrace{300};
+constexpr size_t kLargeProbeBytes = 10'000;  // more than a jumbo frame
 
 absl::Status TimedOut() {
   return absl::UnavailableError(absl::StrCat("no response within ", kProbeTimeout.count(),
@@ -69,13 +70,15 @@ Latency ProbeTcp(const std::string& address) {
 }
 
 Latency Handshake(v1::PeerService::Stub* stub, const std::string& self, const std::string& peer,
-                  std::chrono::system_clock::time_point deadline, v1::PeerWelcome* welcome) {
+                  std::chrono::system_clock::time_point deadline, v1::PeerWelcome* welcome,
+                  size_t padding_bytes = 0) {
   grpc::ClientContext context;
   context.set_deadline(deadline);
   v1::PeerFrame frame;
   frame.mutable_hello()->set_version(GrpcNetwork::kProtocolVersion);
   frame.mutable_hello()->set_from(self);
   frame.mutable_hello()->set_to(peer);
+  frame.mutable_hello()->set_padding(std::string(padding_bytes, '\0'));
   const auto stream = stub->Stream(&context);
   const Clock::time_point begin = Clock::now();
   const bool welcomed = stream->Write(frame) && stream->Read(&frame) && frame.has_welcome();
@@ -111,7 +114,13 @@ Latency ProbeRaft(const ConnectivityOptions& options, const ConnectivityOptions:
   // The first handshake sets up the connection, so the second measures one round trip.
   Latency first = Handshake(stub.get(), options.self, peer.name, deadline, welcome);
   if (!first.ok()) return first;
-  return Handshake(stub.get(), options.self, peer.name, deadline, welcome);
+  Latency small = Handshake(stub.get(), options.self, peer.name, deadline, welcome);
+  if (!small.ok()) return small;
+  if (Handshake(stub.get(), options.self, peer.name, deadline, welcome, kLargeProbeBytes).ok()) {
+    return small;
+  }
+  return absl::UnavailableError(
+      "small messages arrive, but large ones do not; check the MTU along the path");
 }
 
 int64_t UnixSeconds(const ASN1_TIME* time) {

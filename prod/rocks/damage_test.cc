@@ -282,6 +282,19 @@ TEST_F(DamageTest, AReadThatFailsInAVerificationIsNoEvidenceOfDamage) {
   EXPECT_TRUE(absl::IsUnavailable(Verify()));
 }
 
+TEST_F(DamageTest, AnErrorOfTheDeviceIsDamageIfItRepeats) {
+  // RocksDB words the failure of a read like this.
+  const auto bad_sector = [this] {
+    return rocksdb::IOStatus::IOError("While pread offset 0 len 4096: " + tables_[1].string(),
+                                      "Input/output error");
+  };
+  std::atomic<bool> first = true;
+  on_read_ = [&] { return first.exchange(false) ? bad_sector() : rocksdb::IOStatus::OK(); };
+  EXPECT_TRUE(Verify().ok());
+  on_read_ = bad_sector;
+  EXPECT_TRUE(Names(Verify(), tables_[1]));
+}
+
 TEST_F(DamageTest, AVerificationSkipsFilesThatACompactionDeletes) {
   std::promise<void> begun;
   std::promise<void> compacted;

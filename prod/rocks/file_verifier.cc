@@ -102,6 +102,8 @@ absl::Status FileVerifier::VerifyTable(const rocksdb::LiveFileMetaData& file) {
   if (bytes != file.size) return damaged("it has ", bytes, " bytes instead of ", file.size);
   rocksdb::Status status = ReadTable(path, /*direct=*/true);
   if (RefusesDirectReads(status)) status = ReadTable(path, /*direct=*/false);
+  // An error of the device is damage only if it repeats.
+  if (status.IsIOError() && Pace(0)) status = ReadTable(path, /*direct=*/false);
   // The engine has opened this file, so a format that it does not support is damage too.
   return status.ok() || status.IsIOError() ? ToStatus(status) : damaged(status.ToString());
 }

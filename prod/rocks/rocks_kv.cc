@@ -12,7 +12,9 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <functional>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -245,12 +247,22 @@ absl::Status CheckFormat(rocksdb::Env* env, const std::string& folder) {
                                                     kEngineFormatVersion));
 }
 
+// A bad sector gives an error instead of wrong bytes, and so does a file system with checksums.
+// RocksDB keeps only the text of the error.
+bool IsUnreadableTable(absl::string_view text) {
+  const auto ends_with = [text](int error) {
+    return absl::EndsWith(text, ".sst: " + std::generic_category().message(error));
+  };
+  return absl::StrContains(text, "read") &&
+         (ends_with(EIO) || ends_with(EBADMSG) || ends_with(EUCLEAN));
+}
+
 }  // namespace
 
 absl::Status ToStatus(const rocksdb::Status& status) {
   if (status.ok()) return absl::OkStatus();
   const std::string text = absl::StrCat("engine: ", status.ToString());
-  if (status.IsCorruption()) return absl::DataLossError(text);
+  if (status.IsCorruption() || IsUnreadableTable(text)) return absl::DataLossError(text);
   if (status.IsNotFound()) return absl::NotFoundError(text);
   if (status.IsInvalidArgument()) return absl::InvalidArgumentError(text);
   if (status.IsNoSpace()) return absl::ResourceExhaustedError(text);

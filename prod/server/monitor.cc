@@ -1,6 +1,7 @@
 #include "prod/server/monitor.h"
 
 #include <algorithm>
+#include <ctime>
 #include <future>
 #include <memory>
 #include <utility>
@@ -9,6 +10,8 @@
 
 namespace graphdb::prod {
 namespace {
+
+const int64_t kStartedUnixS = std::time(nullptr);
 
 constexpr Duration kTick = Duration::Milliseconds(100);
 // The groups start a little after the node, and their first terms should not be missed.
@@ -30,6 +33,8 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->ready = node.ready();
   sample->backup = node.backup();
   sample->scrub = node.scrub();
+  sample->fitness = node.fitness();
+  sample->started_unix_s = kStartedUnixS;
   sample->holds_upgrade = node.holds_upgrade();
   const auto member = [](const cluster::PeerSpec& peer) { return !peer.removed; };
   sample->peers_configured = static_cast<uint64_t>(

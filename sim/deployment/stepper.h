@@ -21,6 +21,7 @@
 #include "sim/env/buggify.h"
 #include "sim/oracles/answer_watch.h"
 #include "sim/oracles/derived_state.h"
+#include "sim/oracles/fitness_watch.h"
 #include "sim/oracles/observer.h"
 #include "sim/scenario/run_thresholds.h"
 #include "sim/world/world.h"
@@ -77,6 +78,7 @@ class Stepper {
   DerivedState derived_{world_};
   Observer observer_;
   AnswerWatch answers_;
+  FitnessWatch fitness_{world_};
   std::vector<std::function<MaybeViolation()>> added_oracles_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler

@@ -32,7 +32,8 @@ struct KvFaults {
   Duration stall_max = Duration::Milliseconds(500);
   uint32_t behind_ppm = 0;  // after a Write the engine is Stalled for up to behind_max
   Duration behind_max = Duration::Seconds(2);
-  bool full = false;  // a flush finds no room, and no Write is taken after it
+  Duration behind_until;  // likewise, but certainly and until then
+  bool full = false;      // a flush finds no room, and no Write is taken after it
 
   Duration DrawFlushLatency(Random& random) const {
     if (flush_latency_max <= flush_latency_min) return flush_latency_min;

@@ -372,7 +372,8 @@ void SimDisk::StartWrite(const char* kind, env::FileId file, uint64_t offset, st
     latency = latency + SyncLatency();
     payload = payload * 2 + (sync->failed ? 1 : 0);
   }
-  auto finish = [this, begun = *begun, sync = std::move(sync)] {
+  auto finish = [this, latency, begun = *begun, sync = std::move(sync)] {
+    if (sync.has_value()) last_sync_time_ = latency;
     const absl::Status written = FinishWrite(begun);
     return written.ok() && sync.has_value() ? FinishSync(*sync) : written;
   };

@@ -53,6 +53,7 @@ struct DiskFaults {
   Duration sync_latency_max = Duration::Milliseconds(2);
   uint32_t stall_ppm = 0;  // a call takes up to stall_max instead
   Duration stall_max = Duration::Milliseconds(500);
+  Duration stalled_until;  // no sync ends before it
   uint32_t write_error_ppm = 0;
   uint32_t sync_error_ppm = 0;
   uint32_t read_error_ppm = 0;
@@ -208,6 +209,7 @@ class SimDisk : public env::Disk {
   absl::StatusOr<std::string> Read(const std::string& name, uint64_t offset,
                                    uint64_t bytes) override;
   absl::StatusOr<uint64_t> Size(const std::string& name) override;
+  Duration LastSyncTime() const override { return last_sync_time_; }
   uint64_t FreeBytes() override { return faults_.free_bytes; }
 
   const DiskStats& stats() const { return stats_; }
@@ -234,7 +236,8 @@ class SimDisk : public env::Disk {
   bool Fails(ChoiceKind kind, uint32_t ppm);
   Duration Latency(Duration max);
   Duration SyncLatency() {
-    return Latency(std::max(faults_.sync_latency_max, faults_.latency_max));
+    const Duration stall = std::max(faults_.stalled_until - scheduler_.loop().now(), Duration());
+    return stall + Latency(std::max(faults_.sync_latency_max, faults_.latency_max));
   }
   void StartWrite(const char* kind, env::FileId file, uint64_t offset, std::string bytes,
                   bool synced, Done done);
@@ -256,6 +259,7 @@ class SimDisk : public env::Disk {
   const DiskFaults& faults_;
   FlatMap<env::FileId, uint64_t> open_;  // to inode
   uint64_t next_file_ = 1;
+  Duration last_sync_time_;
   DiskStats stats_;
   uint32_t writes_under_way_ = 0;
   uint32_t names_under_way_ = 0;

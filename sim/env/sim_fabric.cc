@@ -79,6 +79,7 @@ void SimFabric::Clog(NodeId from, NodeId to, Duration until) {
 void SimFabric::Heal(Link* link) {
   link->cut = false;
   link->clogged_until = Duration();
+  link->filter = Filter();
   // What the clog held comes when it was to come, and is in nobody's way meanwhile.
   for (InFlight& sent : link->in_flight) sent.late = true;
 }
@@ -94,7 +95,7 @@ void SimFabric::SetReceiver(NodeId node, env::Network::Receiver receiver) {
   receivers_[node.value()] = std::move(receiver);
 }
 
-void SimFabric::Send(NodeId from, NodeId to, std::string message) {
+void SimFabric::Send(NodeId from, NodeId to, std::string message, bool urgent) {
   GRAPHDB_CHECK_LE(message.size(), env::kNetworkMessageBytesMax) << "to " << to;
   ++counters_.sent;
   counters_.bytes += message.size();
@@ -114,6 +115,12 @@ void SimFabric::Send(NodeId from, NodeId to, std::string message) {
   if (link.cut) {
     ++counters_.cut;
     return RecordUnsent(from, to, message, "cut");
+  }
+  const Filter& filter = link.filter;
+  if (IsFiltered(from, to) &&
+      (message.size() > filter.above_bytes || (urgent ? filter.urgent : filter.ordinary))) {
+    ++counters_.dropped;
+    return RecordUnsent(from, to, message, "dropped");
   }
   const Road road{link, from, to};
   if (Happens(road, ChoiceKind::kDrop, rng.Below(kMillion) < link.profile.drop_ppm)) {

@@ -82,11 +82,22 @@ class SimFabric final : public EventLoop::MessageSink {
   void Cut(NodeId from, NodeId to);
   // Nothing that is sent leaves before `until`.
   void Clog(NodeId from, NodeId to, Duration until);
-  // Of cuts and clogs.
+  // Which messages a link loses while it lets others through.
+  struct Filter {
+    uint32_t above_bytes = UINT32_MAX;
+    bool urgent = false;
+    bool ordinary = false;
+    Duration until;
+  };
+  void SetFilter(NodeId from, NodeId to, Filter filter) { LinkOf(from, to).filter = filter; }
+  bool IsFiltered(NodeId from, NodeId to) const {
+    return links_[PlaceOf(from, to)].filter.until > loop_.now();
+  }
+  // Of cuts, clogs and filters.
   void Heal(NodeId from, NodeId to);
   void HealAll();
 
-  void Send(NodeId from, NodeId to, std::string message);
+  void Send(NodeId from, NodeId to, std::string message, bool urgent = false);
   // Hears of every message that is sent, whatever becomes of it.
   using SendListener = std::function<void(NodeId from, NodeId to, absl::string_view message)>;
   void SetSendListener(SendListener listener) { send_listener_ = std::move(listener); }
@@ -141,6 +152,7 @@ class SimFabric final : public EventLoop::MessageSink {
     LinkProfile profile;
     bool cut = false;
     Duration clogged_until;
+    Filter filter;
     Duration free_at;                 // where it is narrow: when what was sent has left
     std::vector<InFlight> in_flight;  // by number, rising
     uint64_t stream = 0;
@@ -197,6 +209,9 @@ class SimNetwork final : public env::Network {
   // What a halted incarnation still tries to send doesn't leave.
   void Send(NodeId to, std::string message) override {
     if (loop_.Alive(life_)) fabric_.Send(NodeOf(life_.actor), to, std::move(message));
+  }
+  void SendUrgent(NodeId to, std::string message) override {
+    if (loop_.Alive(life_)) fabric_.Send(NodeOf(life_.actor), to, std::move(message), true);
   }
   bool IsConnected(NodeId to) const override {
     return fabric_.IsConnected(NodeOf(life_.actor), to);

@@ -241,12 +241,20 @@ void SimKv::MaybeFallBehind() {
   falling_behind_ =
       scheduler_.loop().choices().Happens(ChoiceKind::kEngineBehind, scheduler_.life().actor,
                                           kWorldActor, state_.behind_asked_++, drawn);
+  falling_behind_ = falling_behind_ || scheduler_.loop().now() < faults_.behind_until;
   if (!falling_behind_) return;
   scheduler_.Post("kv.stall", [this] {
     GRAPHDB_COVER("sim_kv.fell_behind");
     stalled_ = true;
-    scheduler_.Complete(random_.UniformDuration(faults_.behind_max), "kv.stall_ends", 0,
-                        [this] { stalled_ = falling_behind_ = false; });
+    EndStallAfter(random_.UniformDuration(faults_.behind_max));
+  });
+}
+
+void SimKv::EndStallAfter(Duration time) {
+  constexpr Duration kLookAgain = Duration::Milliseconds(250);
+  scheduler_.Complete(time, "kv.stall_ends", 0, [this, kLookAgain] {
+    if (scheduler_.loop().now() < faults_.behind_until) return EndStallAfter(kLookAgain);
+    stalled_ = falling_behind_ = false;
   });
 }
 

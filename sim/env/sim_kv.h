@@ -95,6 +95,7 @@ class SimKv final : public SimEngine {
  private:
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void MaybeStall();
+  void EndStallAfter(Duration time);
   void MaybeFallBehind();
   void FinishFlush(uint64_t sequence, absl::Status status, Done done);
 

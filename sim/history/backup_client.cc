@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace graphdb::sim {
@@ -107,10 +108,12 @@ void BackupClient::CheckTarget(const v1::BackupStatus& status) {
 
 void BackupClient::CheckTime(const v1::Moment& moment) {
   for (const int64_t later_ms : {0, 1}) {
-    // If the clock may have gone back, a time also stands for its later occurrence.
+    // If the clock may have gone back, a time stands for its later occurrence, or is refused.
     if (later_ms == 0 && !HasOneClock(caller_)) continue;
     const absl::StatusOr<Timestamp> at =
         TimestampOfTime(caller_.world().bucket().store, moment.unix_ms() + later_ms);
+    if (!HasOneClock(caller_) && absl::StrContains(at.status().message(), "the clock was"))
+      continue;
     // The millisecond of the oldest full snapshot itself precedes what can be restored.
     if (at.ok() ? (at->value() >= moment.timestamp()) == (later_ms == 1) : later_ms == 0) continue;
     caller_.Fail(Mismatch(

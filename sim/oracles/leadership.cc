@@ -86,7 +86,8 @@ void Leadership::LookAtLinks() {
     for (uint32_t to = 0; to < count_; ++to) {
       Link& link = links_[from * count_ + to];
       const bool cut = fabric.IsCut(NodeId(from), NodeId(to));
-      const bool stuck = cut || fabric.IsClogged(NodeId(from), NodeId(to));
+      const bool stuck = cut || fabric.IsClogged(NodeId(from), NodeId(to)) ||
+                         fabric.IsFiltered(NodeId(from), NodeId(to));
       const LinkProfile& profile = fabric.profile(NodeId(from), NodeId(to));
       Keep(!stuck && IsWithin(profile, kGoodLossPpm, kGoodDelay), &link.good);
       Keep(!stuck && IsWithin(profile, kFairLossPpm, kFairDelay), &link.fair);

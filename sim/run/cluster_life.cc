@@ -25,15 +25,17 @@ bool ClusterLife::SetUp() {
       deployment_.Fail("forming", "requests were served before a majority had ever been up");
     }
     // No cluster forms if nodes fail faster than they return, and no long transaction commits if
-    // buggify aborts each attempt. Both end early, because the retry record of a set-up request
-    // could otherwise expire (txn.dedupe_retention).
+    // buggify or failing calls spoil each attempt. These faults end early, because the retry
+    // record of a set-up request could otherwise expire (txn.dedupe_retention).
     if (world_.now() <= options_.form_limit / 4) return;
     deployment_.stepper(Side::kCluster).LetBuggifyAbort(false);
+    world_.LetCallsFail(false);
     world_.LetDevicesFail(false);
     world_.StartWhoIsDown();
   });
   if (!formed || deployment_.ended()) return false;
   deployment_.stepper(Side::kCluster).LetBuggifyAbort(true);
+  world_.LetCallsFail(true);
   if (options_.users) {
     world_.LetDevicesFail(false);
     world_.StartWhoIsDown();

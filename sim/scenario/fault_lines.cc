@@ -33,7 +33,9 @@ absl::Status FaultLines::Action(LineReader& in, FaultAction action, FaultPlan* p
     return in.Error(
         "crash, restart, partition, cut, heal, slow-disk, pause, step-wall, network, fail-sync, "
         "fail-write, slow-link, rot, transfer, drain, misdirect, wipe, full-disk, clog, misread, "
-        "bad-sector, lie-sync, lose-file, upgrade, downgrade or rot-engine");
+        "bad-sector, lie-sync, lose-file, upgrade, downgrade, rot-engine, stall-disk, "
+        "stall-engine, "
+        "lose-large, lose-urgent or lose-ordinary");
   }
   GRAPHDB_RETURN_IF_ERROR(Details(in, &action));
   if (in.Peek() == "forever") {
@@ -75,6 +77,9 @@ absl::Status FaultLines::Details(LineReader& in, FaultAction* action) {
       return Link(in, action);
     case FaultKind::kSlowLink:
     case FaultKind::kClog:
+    case FaultKind::kLoseLarge:
+    case FaultKind::kLoseUrgent:
+    case FaultKind::kLoseOrdinary:
       return LinksForATime(in, action);
     case FaultKind::kTransfer:
       return Transfer(in, action);
@@ -105,7 +110,9 @@ absl::Status FaultLines::Details(LineReader& in, FaultAction* action) {
     GRAPHDB_ASSIGN_OR_RETURN(action->amount, in.TakeDuration());
   }
   const bool timed = action->kind == FaultKind::kSlowDisk || action->kind == FaultKind::kPause ||
-                     action->kind == FaultKind::kStepWall || action->kind == FaultKind::kDrain;
+                     action->kind == FaultKind::kStepWall || action->kind == FaultKind::kDrain ||
+                     action->kind == FaultKind::kStallDisk ||
+                     action->kind == FaultKind::kStallEngine;
   if (timed) {
     GRAPHDB_ASSIGN_OR_RETURN(action->amount, in.TakeDuration(action->kind == FaultKind::kStepWall));
   }
@@ -192,7 +199,11 @@ absl::Status FaultLines::LinksForATime(LineReader& in, FaultAction* action) {
     GRAPHDB_RETURN_IF_ERROR(LinkEnd(in, action));
   }
   GRAPHDB_ASSIGN_OR_RETURN(action->amount, in.TakeDuration());
-  if (action->kind == FaultKind::kClog || in.done()) return absl::OkStatus();
+  if (action->kind == FaultKind::kLoseLarge) {
+    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t bytes, in.TakeNumberOf("above", 1, UINT32_MAX));
+    action->bytes = static_cast<uint32_t>(bytes);
+  }
+  if (action->kind != FaultKind::kSlowLink || in.done()) return absl::OkStatus();
   constexpr uint64_t kMost = std::numeric_limits<uint64_t>::max();
   GRAPHDB_ASSIGN_OR_RETURN(action->bytes_per_second, in.TakeNumberOf("bandwidth", 1, kMost));
   return absl::OkStatus();

@@ -56,12 +56,16 @@ std::string Details(const FaultAction& action) {
       return absl::StrCat(" ", NodeName(*action.from), " -> ", NodeName(*action.to));
     case FaultKind::kSlowLink:
     case FaultKind::kClog:
+    case FaultKind::kLoseLarge:
+    case FaultKind::kLoseUrgent:
+    case FaultKind::kLoseOrdinary:
       return absl::StrCat(
           " ",
           action.from ? absl::StrCat(NodeName(*action.from), " -> ", NodeName(*action.to))
                       : TargetText(action.target),
           " ", DurationText(action.amount),
-          action.bytes_per_second != 0 ? absl::StrCat(" bandwidth=", action.bytes_per_second) : "");
+          action.bytes_per_second != 0 ? absl::StrCat(" bandwidth=", action.bytes_per_second) : "",
+          action.bytes != 0 ? absl::StrCat(" above=", action.bytes) : "");
     case FaultKind::kTransfer:
       return absl::StrCat(" ", GroupName(action.target.group), " -> ", NodeName(*action.to));
     case FaultKind::kFullDisk:
@@ -73,6 +77,8 @@ std::string Details(const FaultAction& action) {
       return absl::StrCat(" ", TargetText(action.target));
     case FaultKind::kDrain:
     case FaultKind::kSlowDisk:
+    case FaultKind::kStallDisk:
+    case FaultKind::kStallEngine:
     case FaultKind::kPause:
     case FaultKind::kStepWall:
       break;
@@ -116,10 +122,12 @@ std::string ForeverText(const FaultAction& action) {
 
 const char* FaultKindName(FaultKind kind) {
   static constexpr const char* kNames[kFaultKindCount] = {
-      "crash",     "restart",   "partition", "cut",        "heal",      "slow-disk", "pause",
-      "step-wall", "network",   "fail-sync", "fail-write", "slow-link", "rot",       "transfer",
-      "drain",     "misdirect", "wipe",      "full-disk",  "clog",      "misread",   "bad-sector",
-      "lie-sync",  "lose-file", "upgrade",   "downgrade",  "rot-engine"};
+      "crash",        "restart",    "partition",  "cut",          "heal",       "slow-disk",
+      "pause",        "step-wall",  "network",    "fail-sync",    "fail-write", "slow-link",
+      "rot",          "transfer",   "drain",      "misdirect",    "wipe",       "full-disk",
+      "clog",         "misread",    "bad-sector", "lie-sync",     "lose-file",  "upgrade",
+      "downgrade",    "rot-engine", "stall-disk", "stall-engine", "lose-large", "lose-urgent",
+      "lose-ordinary"};
   return kNames[static_cast<int>(kind)];
 }
 

@@ -50,8 +50,16 @@ enum class FaultKind : uint8_t {
                // of the cluster version after RunOptions::version
   kDowngrade,  // target: likewise with the program one version below that
   kRotEngine,  // target: a stretch of its engine's keys can't be read any more
+  // Gray faults, which last for amount. The last three are of from -> to, or of all links of
+  // target.
+  kStallDisk,     // target: no sync ends
+  kStallEngine,   // target: its engine takes no writes
+  kLoseLarge,     // messages of more than `bytes` are lost
+  kLoseUrgent,    // the connection of heartbeats and votes is dead
+  kLoseOrdinary,  // the other connection is dead
 };
-inline constexpr int kFaultKindCount = 26;
+inline constexpr int kFaultKindCount = 31;
+inline bool LosesMessages(FaultKind kind) { return kind >= FaultKind::kLoseLarge; }
 const char* FaultKindName(FaultKind kind);
 
 // When a crash strikes: at once, or as soon as the target is in the middle of
@@ -103,6 +111,7 @@ struct FaultAction {
   std::optional<NodeId> from, to;           // kCut, kHeal, kSlowLink, kClog; `to`: kTransfer
   Duration amount;
   uint64_t bytes_per_second = 0;  // kSlowLink; 0: any
+  uint32_t bytes = 0;             // kLoseLarge
   NetworkRates network;
   // Nothing ends it, and this node is left out of what is asked in the end: the target
   // of kCrash and kSlowDisk, an end of kCut.

@@ -24,9 +24,11 @@ constexpr uint64_t kHour = 3'600'000'000'000;  // in nanoseconds
 constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-founder", "restore",
                                       "raft"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
-constexpr const char* kDrills[] = {"none",     "users",      "members", "recover", "rebuild",
-                                   "transfer", "statements", "backup",  "zones",   "upgrade",
-                                   "abandon",  "health",     "scrub"};
+constexpr const char* kDrills[] = {
+    "none",       "users",      "members",        "recover",    "rebuild",    "transfer",
+    "statements", "backup",     "zones",          "upgrade",    "abandon",    "health",
+    "scrub",      "slow-disk",  "stalled-engine", "lossy-node", "lossy-link", "freezes",
+    "gray",       "clock-jump", "clock-repeat",   "node-copy",  "moved-copy", "twin-copy"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);
@@ -314,8 +316,9 @@ constexpr size_t kNoSingleValues = 11;
 static_assert(FieldCount<RunOptions>() == RowCount(Group::kRun) + kStructs + kNoSingleValues);
 static_assert(FieldCount<LinkProfile>() == RowCount(Group::kNetwork));
 static_assert(FieldCount<ClientFaults>() == RowCount(Group::kClients));
-static_assert(FieldCount<DiskFaults>() == RowCount(Group::kDisk));
-static_assert(FieldCount<KvFaults>() == RowCount(Group::kEngine));
+// Only an action of the plan sets the end of a stall.
+static_assert(FieldCount<DiskFaults>() == RowCount(Group::kDisk) + 1);
+static_assert(FieldCount<KvFaults>() == RowCount(Group::kEngine) + 1);
 static_assert(FieldCount<NodeKnobs>() == RowCount(Group::kNode) + 1);  // thresholds
 
 std::string PartsPerBillionText(uint64_t ppb) {

@@ -155,7 +155,18 @@ enum class Drill : uint8_t {
   kUpgrade,
   kAbandon,
   kHealth,
-  kScrub
+  kScrub,
+  kSlowDisk,
+  kStalledEngine,
+  kLossyNode,
+  kLossyLink,
+  kFreezes,
+  kGray,
+  kClockJump,
+  kClockRepeat,
+  kNodeCopy,
+  kMovedCopy,
+  kTwinCopy
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

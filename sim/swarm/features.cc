@@ -158,6 +158,13 @@ void DrawBackupDrill(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 3)) options->knobs.thresholds["backup-part-elements"] = 4;
 }
 
+template <Drill kDrill>
+void DrawWithOwnBackup(Random&, RunOptions* options) {
+  options->drill = kDrill;
+  options->knobs.history_seconds = 600;
+  options->backup_keep = Duration();
+}
+
 void DrawHealth(Random& rng, RunOptions* options) {
   options->drill = Drill::kHealth;
   if (rng.Chance(1, 4)) return;
@@ -192,6 +199,20 @@ void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(opti
 using enum FaultKind;
 
 // Cheap features come first. The features of a run are drawn in this order.
+// Each kind of gray failure is a feature, so that every range of seeds has all of them.
+template <Drill kDrill>
+constexpr Feature Gray(const char* name, uint32_t share, uint32_t cost_ms) {
+  return With(0, kLowLimits,
+              Procedure(name, share, cost_ms, 12'000, "drill.gray_", &SetDrill<kDrill>));
+}
+
+template <Drill kDrill>
+constexpr Feature WithOwnBackup(const char* name, uint32_t share, uint32_t cost_ms,
+                                const char* evidence) {
+  return With(0, kPlanned,
+              Procedure(name, share, cost_ms, 8'000, evidence, &DrawWithOwnBackup<kDrill>));
+}
+
 constexpr Feature kFeatures[] = {
     Batches("register", 10, 9, 3),
     Batches("append", 21, 10, 3),
@@ -254,6 +275,9 @@ constexpr Feature kFeatures[] = {
          Faults("times", 12, 48, 1'500, "transfer crash", &DrawMetaChanges)),
     Faults("stalls", 15, 52, 4'000, "pause slow step",
            &DrawKinds<kPause, kSlowLink, kSlowDisk, kStepWall>),
+    Faults(
+        "gray", 20, 60, 7'000, "stall- lose-",
+        &DrawKinds<kStallDisk, kStallEngine, kLoseLarge, kLoseLarge, kLoseUrgent, kLoseOrdinary>),
     Faults("network", 15, 47, 2'500, "", &DrawBadNetwork),
     Faults("devices", 15, 43, 3'000, "", &DrawBadDevices),
     Faults("sequences", 45, 54, 5'000, "", &DrawSequence),
@@ -284,6 +308,17 @@ constexpr Feature kFeatures[] = {
     Procedure("drill-health", 50, 390, 6'000, "drill.health_", &DrawHealth),
     With(0, kLowLimits,
          Procedure("drill-scrub", 45, 130, 3'000, "drill.damage", &SetDrill<Drill::kScrub>)),
+    Gray<Drill::kSlowDisk>("drill-slow-disk", 20, 320),
+    Gray<Drill::kStalledEngine>("drill-stalled-engine", 20, 320),
+    Gray<Drill::kLossyNode>("drill-lossy-node", 22, 320),
+    Gray<Drill::kLossyLink>("drill-lossy-link", 20, 320),
+    Gray<Drill::kFreezes>("drill-freezes", 20, 320),
+    Gray<Drill::kGray>("drill-gray", 16, 400),
+    WithOwnBackup<Drill::kClockJump>("drill-clock-jump", 10, 130, "drill.clock_"),
+    WithOwnBackup<Drill::kClockRepeat>("drill-clock-repeat", 8, 130, "drill.clock_"),
+    WithOwnBackup<Drill::kNodeCopy>("drill-node-copy", 12, 200, "drill.node_copied"),
+    WithOwnBackup<Drill::kMovedCopy>("drill-moved-copy", 16, 270, "drill.database_copied"),
+    WithOwnBackup<Drill::kTwinCopy>("drill-twin-copy", 14, 200, "drill.database_copied"),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
     With(kOldVersion, 0, Migration("import-upgrade", 15, 380, &DrawImportInUpgrade)),

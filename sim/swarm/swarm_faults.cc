@@ -224,6 +224,21 @@ void DrawWithEnd(const Draw& draw, FaultAction action) {
   draw.plan->push_back(std::move(end));
 }
 
+// It may outlast every retry, and the time in which the nodes notice it. A sync that has stalled
+// also outlasts the end of the faults, so its time is shorter.
+void DrawGray(const Draw& draw, FaultAction action) {
+  Random& rng = draw.rng;
+  action.amount = Milliseconds(rng, 1'000, action.kind == FaultKind::kStallDisk ? 6'000 : 15'000);
+  if (action.kind == FaultKind::kLoseLarge)
+    action.bytes = static_cast<uint32_t>(rng.Between(150, 800));
+  if (LosesMessages(action.kind) && rng.Chance(1, 3)) {
+    DrawLink(draw, &action);
+  } else {
+    action.target = DrawTarget(draw);
+  }
+  draw.plan->push_back(std::move(action));
+}
+
 // One fault of a family, with its end.
 void DrawFault(const Draw& draw, FaultKind kind, Duration at) {
   Random& rng = draw.rng;
@@ -249,6 +264,12 @@ void DrawFault(const Draw& draw, FaultKind kind, Duration at) {
       return DrawWallSteps(draw, at);
     case FaultKind::kSlowLink:
       return DrawSlowLink(draw, at);
+    case FaultKind::kStallDisk:
+    case FaultKind::kStallEngine:
+    case FaultKind::kLoseLarge:
+    case FaultKind::kLoseUrgent:
+    case FaultKind::kLoseOrdinary:
+      return DrawGray(draw, std::move(action));
     case FaultKind::kRot:
       return DrawRot(draw, at);
     case FaultKind::kPause:

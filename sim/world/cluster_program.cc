@@ -34,6 +34,7 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.snapshot_window = knobs.snapshot_window;
   tuning.ingests_snapshots = knobs.ingests_snapshots;
   tuning.sends_runs = knobs.sends_runs;
+  tuning.link_probe_bytes = 1000;  // the simulated messages and bandwidths are small
   tuning.read_entries_max = knobs.read_entries_max;
   tuning.read_bytes_max = knobs.read_bytes_max;
   tuning.scan_page_nodes = knobs.scan_page_nodes;
@@ -89,7 +90,8 @@ cluster::NodeOptions OptionsOf(const ProgramOptions& options, uint32_t snapshot_
   node.memory_budget_bytes = options.knobs.memory_budget_bytes;
   for (uint32_t n = 0; n < options.nodes; ++n) {
     const std::string name = absl::StrCat("node", n + 1);
-    node.peers.push_back({name, absl::StrCat(name, ":9001"), absl::StrCat(name, ":9000")});
+    const std::string host = (options.moved_nodes >> n & 1) != 0 ? name + "-copy" : name;
+    node.peers.push_back({name, host + ":9001", host + ":9000"});
   }
   node.bootstrap = options.self == options.founder;
   node.num_shards = static_cast<uint16_t>(options.shards);

@@ -181,6 +181,7 @@ struct ProgramOptions {
   uint32_t version = shard::kNewestClusterVersion;  // the newest cluster version it knows
   std::string zone = {};
   bool holds_upgrade = false;
+  uint64_t moved_nodes = 0;      // a bit for each node that has other addresses in this config
   std::string last_damage = {};  // as in cluster::ScrubOptions
 };
 

@@ -42,7 +42,7 @@ World::World(const RunOptions& options, ProgramFactory factory, EngineStoreFacto
   loop_.SetHopMax(options.hop_max);
   if (options.tape) loop_.choices().Replay(*options.tape);
   SetLinks(options.network);
-  bucket_.fault_ppm = options.bucket_fault_ppm;
+  bucket_->fault_ppm = options.bucket_fault_ppm;
   for (Slot& slot : slots_) {
     slot.disk_faults = options.disk;
     slot.kv_faults = options.kv;
@@ -212,6 +212,7 @@ ProgramOptions World::ConfigOf(NodeId node) const {
   config.knobs.memory_budget_bytes =
       changes.memory_budget_bytes.value_or(config.knobs.memory_budget_bytes);
   config.zone = changes.zone;
+  config.moved_nodes = changes.moved_nodes;
   config.holds_upgrade = changes.holds_upgrade;
   if (Corrupted(node) && slot.halt.incarnation + 1 == slot.starts &&
       absl::IsDataLoss(slot.halt.reason)) {
@@ -509,7 +510,7 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
 }
 
 bool World::ClientFault(uint32_t client, ChoiceKind kind, uint32_t ppm) {
-  if (!faults_on_ || client == kReliableClient) return false;
+  if (!faults_on_ || client == kReliableClient || held_drop_ppm_.has_value()) return false;
   const ActorId actor = ClientActor(client);
   const bool drawn = ppm != 0 && loop_.Draw(actor) % 1'000'000 < ppm;
   return loop_.choices().Happens(kind, actor, kWorldActor, client_questions_[client]++, drawn);

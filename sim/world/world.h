@@ -23,6 +23,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -124,6 +125,7 @@ class World {
     std::optional<NodeKnobs> knobs;
     std::string zone;
     bool holds_upgrade = false;
+    uint64_t moved_nodes = 0;  // as in ProgramOptions
   };
   ConfigChanges& config_changes(NodeId node) { return slots_[node.value()].config_changes; }
   void ReportFreeBytes(NodeId node, uint64_t bytes) {
@@ -158,8 +160,11 @@ class World {
   bool IgnoresStall(NodeId node) const;
   // At most this long it takes to sync a file, but for stalls.
   Duration SlowestSync(NodeId node) const {
-    return slots_[node.value()].disk_faults.sync_latency_max;
+    const DiskFaults& faults = slots_[node.value()].disk_faults;
+    return faults.sync_latency_max + std::max(faults.stalled_until - now(), Duration());
   }
+  // Ends the faults of the node's devices, as EndFaults does.
+  void Cure(NodeId node) { EndDiskFaults(node); }
   // The node that ran last took a path that is rare in this run.
   void OnRarePath();
   // Null where the node is down.
@@ -202,6 +207,8 @@ class World {
   // Whether calls of disks and engines fail by the rates of the options, as at first.
   void LetDevicesFail(bool fail);
   bool faults_on() const { return faults_on_; }
+  // Whether links lose messages and clients fail at their rates, as they do at first.
+  void LetCallsFail(bool fail);
   void Apply(const FaultAction& action);
 
   // From client number `client`; `write` marks what a gateway crash may hit. If the request
@@ -227,7 +234,9 @@ class World {
   // The saved file of the read cache.
   std::string& saved_cache(NodeId node) { return slots_[node.value()].saved_cache; }
   SimCsvFiles& csv_files() { return csv_files_; }
-  SimBucket& bucket() { return bucket_; }
+  SimBucket& bucket() { return *bucket_; }
+  // Call it before a node starts.
+  void ShareBucketOf(const World& other) { bucket_ = other.bucket_; }
 
   // A batch or statement that its gateway has, and has not answered yet.
   struct WaitingCall {
@@ -373,6 +382,7 @@ class World {
   void SetLinks(const LinkProfile& profile);
   // Of a link, or all that come from or go to the targets.
   void VisitLinks(const FaultAction& action, absl::FunctionRef<void(NodeId, NodeId)> visit);
+  void FilterLinks(const FaultAction& action);
   void SlowLinks(const FaultAction& action);
   void OnReply(uint64_t call, v1::ClientResponse response);
   void Settle(uint64_t call, CallResult result, const char* kind, uint64_t payload,
@@ -391,7 +401,7 @@ class World {
   TraceLog trace_;
   SimFabric fabric_;
   SimCsvFiles csv_files_;
-  SimBucket bucket_;
+  std::shared_ptr<SimBucket> bucket_ = std::make_shared<SimBucket>();
   LinkProfile links_;                                     // of the links that nothing slows
   std::map<std::pair<NodeId, NodeId>, Slowness> slowed_;  // by a fault
   // Links that stay cut, and the node to blame.
@@ -412,6 +422,7 @@ class World {
   std::pair<NodeId, uint32_t> reserved_ = {kNoNode, 0};
   bool faults_on_ = true;
   bool devices_fail_ = true;
+  std::optional<uint32_t> held_drop_ppm_;  // while no call fails
   bool reshaping_ = false;
   uint32_t armed_count_ = 0;
   std::optional<Milestones> milestones_;  // where somebody asks for them

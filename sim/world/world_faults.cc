@@ -94,6 +94,14 @@ void World::SetNetwork(const NetworkRates& rates) {
   SetLinks(profile);
 }
 
+void World::LetCallsFail(bool fail) {
+  if (fail != held_drop_ppm_.has_value()) return;
+  LinkProfile profile = links_;
+  profile.drop_ppm = held_drop_ppm_.value_or(0);
+  held_drop_ppm_ = fail ? std::nullopt : std::optional(links_.drop_ppm);
+  SetLinks(profile);
+}
+
 void World::SetLinks(const LinkProfile& profile) {
   links_ = profile;
   // Each link is told once: one that stays slow is not quick in between.
@@ -123,6 +131,14 @@ void World::VisitLinks(const FaultAction& action, absl::FunctionRef<void(NodeId,
       visit(NodeId(n), node);
     }
   }
+}
+
+void World::FilterLinks(const FaultAction& action) {
+  const SimFabric::Filter filter{.above_bytes = action.bytes != 0 ? action.bytes : UINT32_MAX,
+                                 .urgent = action.kind == FaultKind::kLoseUrgent,
+                                 .ordinary = action.kind == FaultKind::kLoseOrdinary,
+                                 .until = loop_.now() + action.amount};
+  VisitLinks(action, [&](NodeId from, NodeId to) { fabric_.SetFilter(from, to, filter); });
 }
 
 void World::SlowLinks(const FaultAction& action) {
@@ -213,6 +229,7 @@ void World::Apply(const FaultAction& action) {
     default:
       break;
   }
+  if (LosesMessages(action.kind)) return FilterLinks(action);
   for (const NodeId node : Resolve(action.target)) Strike(node, action);
 }
 
@@ -234,6 +251,12 @@ void World::Strike(NodeId node, const FaultAction& action) {
       break;
     case FaultKind::kSlowDisk:
       SlowDisk(node, action);
+      break;
+    case FaultKind::kStallDisk:
+      slot.disk_faults.stalled_until = loop_.now() + action.amount;
+      break;
+    case FaultKind::kStallEngine:
+      slot.kv_faults.behind_until = loop_.now() + action.amount;
       break;
     case FaultKind::kPause:
       loop_.PauseUntil(NodeActor(node), loop_.now() + action.amount);
@@ -273,7 +296,7 @@ void World::Strike(NodeId node, const FaultAction& action) {
 void World::EndFaults() {
   faults_on_ = false;
   devices_fail_ = false;
-  bucket_.fault_ppm = 0;
+  bucket_->fault_ppm = 0;
   loop_.choices().EndFaults();
   milestones_.reset();
   waiting_.clear();

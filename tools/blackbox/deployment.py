@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Iterator
 
 from cuts import BoltLink, Cutter
+from prod.testing.launcher.gray import GrayFaults
 from prod.testing.launcher.nodes import PATIENCE_SECONDS, Cluster, Failure, Node, Programs, Sections
 from prod.testing.launcher.relay import Relay
 
@@ -21,6 +22,7 @@ class Deployment:
                  settings: Sections) -> None:
         self.old = Cluster(folder / "source", programs, size=1)
         self.new = Cluster(folder / "cluster", programs, size=3)
+        self.gray = GrayFaults(self.new)
         self.source = self.old.nodes[0]
         self.proxy = Node(folder, "proxy", proxy)
         self.processes = [self.source, *self.new.nodes, self.proxy]

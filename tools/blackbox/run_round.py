@@ -26,10 +26,11 @@ from cuts import CUTS, Cutter  # noqa: E402
 from deployment import Deployment  # noqa: E402
 from history import COMMITTED, FAILED, UNKNOWN, History  # noqa: E402
 from prod.testing.launcher.nodes import Failure, Programs  # noqa: E402
-from schedule import EVENTS, Schedule  # noqa: E402
+from schedule import EVENTS, GRAY_FAULTS, Schedule  # noqa: E402
 
 _CLIENTS = 7
 _COMMITS_PER_SECOND_MIN = 2  # even an overloaded machine reaches this
+_GRAY_FROM_SECONDS = 60  # of a round
 _EXIT_INTERRUPTED = 130
 
 
@@ -37,7 +38,8 @@ def check_coverage(history: History, drivers: list[Driver], seconds: int,
                    aged: bool = False) -> None:
     """A round in which little has happened proves nothing."""
     required = (*EVENTS, *CUTS, *workload.KINDS, *MODES, *(driver.name for driver in drivers),
-                *((aging.CHURN, aging.SCRUB) if aged else ()))
+                *((aging.CHURN, aging.SCRUB) if aged else ()),
+                *(GRAY_FAULTS if seconds >= _GRAY_FROM_SECONDS else ()))
     if missing := [name for name in required if not history.counts[name]]:
         raise Failure(f"never happened or never committed: {', '.join(missing)}")
     if history.counts[COMMITTED] < _COMMITS_PER_SECOND_MIN * seconds:
@@ -58,7 +60,8 @@ def run_round(options: argparse.Namespace, folder: Path, history: History) -> No
         deployment.start()
         for statement in workload.SETUP:
             deployment.old.cli("exec", statement)
-        schedule = Schedule(deployment, clients, cutter, history, chance)
+        schedule = Schedule(deployment, clients, cutter, history, chance,
+                            gray=options.seconds >= _GRAY_FROM_SECONDS)
         scrubs = aging.Scrubs(deployment.new, history)
         if options.aged:
             aging.fill(deployment.old)
@@ -122,7 +125,8 @@ def main() -> int:
     print(f"clean after {history.now():.0f} s: {counts[COMMITTED]} committed, {counts[FAILED]} "
           f"failed, {counts[UNKNOWN]} unknown;",
           ", ".join(f"{name}: {counts[name]}" for name in
-                    (*EVENTS, *CUTS, *shopping.KINDS, aging.CHURN, aging.SCRUB) if counts[name]))
+                    (*EVENTS, *GRAY_FAULTS, *CUTS, *shopping.KINDS, aging.CHURN, aging.SCRUB)
+                    if counts[name]))
     return 0
 
 

@@ -2,7 +2,8 @@
 
 1. A live migration with cutovers and rollbacks, and no other fault.
 2. Cutovers and rollbacks while processes are killed or paused, and connections are cut.
-3. The finalized cluster, whose nodes are killed, paused and replaced while connections are cut.
+3. The finalized cluster, whose nodes are killed, paused, replaced and given gray failures while
+   connections are cut.
 
 A phase repeats its steps for its share of the time, but runs each of them at least once.
 """
@@ -22,10 +23,14 @@ from prod.testing.launcher.nodes import PATIENCE_SECONDS, Node, expect_equal, re
 
 KILL, PAUSE, REPLACE, CUTOVER, ROLLBACK, DISTURBED_SWITCH = EVENTS = (
     "kill", "pause", "replace", "cutover", "rollback", "fault during a switch")
+SLOW_DISK, LOST_FRAMES, FREEZES, CLOCK_STEP = GRAY_FAULTS = (
+    "slow disk", "lost frames", "freezes", "clock step")
 
 # Some outages end before the other nodes hold an election, and some after.
 _OUTAGE_SECONDS = (0.2, 2.5)
 _FAULT_DELAY_SECONDS_MAX = 0.15  # after the command for a switch has started
+_GRAY_SECONDS = (4, 9)  # long enough for the node to be found unfit
+_CLOCK_STEPS_SECONDS = (-86400, -30, 30, 86400)
 _CALM_SECONDS = 0.5
 _ALL_NODES_SHARE = 0.2  # of the later kills
 _READ_PERCENTAGES = (0, 50, 100)
@@ -38,6 +43,7 @@ class Schedule:
     cutter: Cutter
     history: History
     chance: random.Random
+    gray: bool = False  # whether there are gray failures, from which a node recovers slowly
     before_step: Callable[[], None] = lambda: None
     after_migration: Callable[[], None] = lambda: None  # its time does not count
 
@@ -141,11 +147,14 @@ class Schedule:
                   self._route("neo4j", self.deployment.proxy)]
         self.clients.use(routes)
         self._migrate("finalize")
-        kinds = self.chance.sample((KILL, PAUSE, REPLACE), 3)
+        kinds = [KILL, PAUSE, REPLACE, *(GRAY_FAULTS if self.gray else ())]
+        self.chance.shuffle(kinds)
         for step in self._repeat(len(kinds), until):
             kind, victim = kinds[step % len(kinds)], self.chance.choice(nodes)
             if kind == REPLACE:
                 self._replace(victim)
+            elif kind in GRAY_FAULTS:
+                self._ail(kind, victim, direct[nodes.index(victim) - 1])
             elif kind == KILL and step >= len(kinds) and self.chance.random() < _ALL_NODES_SHARE:
                 self._outage(kind, nodes)
             else:
@@ -160,6 +169,18 @@ class Schedule:
         with fault(victims):
             self.history.note(kind, " ".join(map(self.deployment.name_of, victims)))
             time.sleep(self.chance.uniform(*_OUTAGE_SECONDS))
+        self.history.note("end of the outage")
+        self.deployment.wait_healthy()
+
+    def _ail(self, kind: str, victim: Node, healthy: Route) -> None:
+        faults = self.deployment.gray
+        with {SLOW_DISK: faults.slow_disk(victim), LOST_FRAMES: faults.lost_frames(victim),
+              FREEZES: faults.freezes(victim),
+              CLOCK_STEP: faults.wrong_clock(victim, self.chance.choice(_CLOCK_STEPS_SECONDS))
+              }[kind]:
+            self.history.note(kind, victim.name)
+            time.sleep(self.chance.uniform(*_GRAY_SECONDS))
+            self.clients.await_commits([healthy])
         self.history.note("end of the outage")
         self.deployment.wait_healthy()
 

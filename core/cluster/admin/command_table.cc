@@ -32,7 +32,7 @@ bool ShowsUpgrade(const Request& request, const std::string& /*user*/) {
 }
 
 bool ShowsScrub(const Request& request, const std::string& /*user*/) {
-  return !request.scrub().start();
+  return !request.scrub().start() && !request.scrub().acknowledge();
 }
 
 bool SetsOwnPassword(const Request& request, const std::string& user) {

@@ -165,7 +165,8 @@ class GroupCensus {
     running_.insert(node);
     if (!IsCaughtUp(node)) return;
     caught_up_.insert(node);
-    if (!IsDamaged(node)) current_.insert(node);
+    const bool unfit = nodes_[node].IsUnfit() && !GRAPHDB_MUTANT("rule-H4.unfit-is-not-current");
+    if (!IsDamaged(node) && !unfit) current_.insert(node);
   }
 
   bool IsCaughtUp(uint32_t node) const {
@@ -185,7 +186,10 @@ class GroupCensus {
     const auto leader = logs_.find(*leader_);
     const bool needs_snapshot =
         leader != logs_.end() && leader->second->first_index() > log.last_index() + 1;
-    return !log.leaderless() && !needs_snapshot &&
+    const bool stuck = leader != logs_.end() &&
+                       absl::c_linear_search(leader->second->stuck_nodes(), node) &&
+                       !GRAPHDB_MUTANT("rule-H4.stuck-is-behind");
+    return !log.leaderless() && !needs_snapshot && !stuck &&
            absl::c_none_of(nodes_[*leader_].status->transfers(), is_for_node);
   }
 

@@ -7,6 +7,7 @@
 //   2. While a config is joint, a majority means one in both halves.
 //   3. A damaged replica is never current. Its vote keeps a group available, but its node may stop
 //      at the next bad checksum, so nothing that is promised for the future relies on it.
+//   4. Neither is the replica of an unfit node, nor one whose log does not advance (rule H4).
 //
 // Pure functions.
 #pragma once
@@ -26,7 +27,12 @@ struct NodeReport {
   bool removed = false;
   std::optional<v1::NodeStatus> status = {};     // unset if it did not answer
   std::optional<v1::ReplicaLogs> replicas = {};  // also unset if its release cannot tell
-  v1::Damage damage = {};  // the last that it has announced, even if it is silent now
+  v1::Damage damage = {};       // the last that it has announced, even if it is silent now
+  bool link_is_faulty = false;  // the asking node hears it, but messages between them are lost
+
+  bool IsUnfit() const {
+    return status.has_value() && status->fitness().fault() != v1::NodeFitness::NONE;
+  }
 };
 
 // `nodes` is indexed by node number, and `meta` may be out of date.

@@ -24,6 +24,7 @@ struct Trouble {
   NodeNames behind;
   NodeNames copying;
   NodeNames awaited;
+  NodeNames unfit;
   NodeNames damaged;
   NodeNames beyond_repair;  // those of them that have a group without an intact replica
 
@@ -38,6 +39,9 @@ struct Trouble {
       if (!lags && !absl::c_linear_search(group.down(), node.name)) continue;
       if (scrub::Affects(node.damage, ShardId(static_cast<uint16_t>(group.group())))) {
         unsound.insert(node.name);
+      } else if (lags ? node.IsUnfit() : node.link_is_faulty && !node.status.has_value()) {
+        unfit.insert(node.name);
+        down.erase(node.name);
       } else if (lags) {
         behind.insert(node.name);
       }
@@ -60,6 +64,7 @@ void AddProblem(const char* title, const Trouble& trouble, v1::ClusterHealth* he
   down.insert(trouble.awaited.begin(), trouble.awaited.end());
   add("down", down);
   add("damaged", trouble.damaged);
+  add("unfit", trouble.unfit);
   add("behind", trouble.behind);
   add("copying", trouble.copying);
   health->add_problems(
@@ -115,6 +120,12 @@ std::string NodeAdvice(const v1::MetaStateView& meta, const std::vector<NodeRepo
   if (all.damaged.contains(name)) {
     return absl::StrCat("The data of ", name, " is damaged. Run `graphdb-cli node rebuild ", name,
                         "`.");
+  }
+  if (all.unfit.contains(name)) {
+    const NodeReport& report = nodes[node.value()];
+    return absl::StrCat(name, " is running, but ",
+                        report.IsUnfit() ? report.status->fitness().reason() : kFaultyLinkText,
+                        ". Stop no other node until that is corrected.");
   }
   if (!all.down.contains(name) && !all.awaited.contains(name)) return "";
   if (shard::FindMember(meta, node) == nullptr) {
@@ -173,7 +184,9 @@ void AddAdvice(const v1::MetaStateView& meta, const std::vector<NodeReport>& nod
   AddProblem("Short of replicas", lacking, health);
   AddProblem("Cannot copy replicas to a node that is down", blocked, health);
   // Every other command needs the majorities first.
-  if (!lost.groups.empty()) return health->add_remedies(RecoveryAdvice(meta, nodes, *health, lost));
+  // They are not lost if nodes that are running only cannot answer.
+  if (!lost.groups.empty() && lost.unfit.empty())
+    return health->add_remedies(RecoveryAdvice(meta, nodes, *health, lost));
   if (!stalled.groups.empty()) {
     health->add_remedies(
         "An election takes a few seconds. If this lasts, run `graphdb-cli cluster connectivity`.");

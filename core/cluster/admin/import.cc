@@ -34,6 +34,7 @@ namespace graphdb::cluster::admin {
 namespace {
 
 using import_steps::BeginAbort;
+using import_steps::CheckNotFenced;
 using import_steps::ContendedError;
 using import_steps::End;
 using import_steps::FinishAbort;
@@ -323,8 +324,9 @@ Progress Batch(control::JobRef job) {
 // has seen the earlier copy, and every read above it will see the new one.
 State Commit(control::JobRef job, v1::CopyState copy) {
   const control::Context& context = job->context;
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_SEAL));
   const bool of_rows = !copy.rows_name().empty();
+  if (of_rows) GRAPHDB_CO_RETURN_IF_ERROR(co_await CheckNotFenced(context));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await SendStep(context, copy, v1::IMPORT_SEAL));
   if (of_rows) {
     // A constraint that is added later cannot read the graph before the rows are visible.
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/import_batch.h"
@@ -26,6 +27,29 @@ State Store(const control::Context& context, v1::CopyState next) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaResponse response,
                               co_await context.router.AskMeta(std::move(request)));
   co_return response.state().copy();
+}
+
+Task<absl::Status> CheckNotFenced(const control::Context& context) {
+  const v1::ShardControl nothing;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
+                              co_await control::ControlAll(context, nothing));
+  for (const v1::ShardControlReply& shard : shards) {
+    if (!shard.write_fence().enabled() || GRAPHDB_MUTANT("rule-M2.fences-row-loads")) continue;
+    co_return absl::FailedPreconditionError(
+        "the database has become read-only; run `graphdb-cli readonly disable`, and repeat the "
+        "import");
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> SettleRowLoad(const control::Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::CopyState copy, co_await Load(context));
+  // A request that has passed the check holds an earlier revision, and its decision now fails.
+  if (!copy.rows_name().empty() && copy.phase() == v1::COPY_RUNNING) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Store(context, copy));
+  }
+  if (copy.rows_name().empty() || copy.phase() != v1::COPY_ENDING) co_return absl::OkStatus();
+  co_return (co_await End(context, copy)).status();
 }
 
 v1::ShardControl StepOf(const v1::CopyState& copy, v1::ImportStep step) {

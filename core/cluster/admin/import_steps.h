@@ -31,6 +31,12 @@ State TakeOver(const control::Context& context, v1::CopyState copy, uint64_t run
 // Lets the shards resume service once the outcome is decided.
 State End(const control::Context& context, v1::CopyState copy);
 
+// A load of rows is a write, so it must not end while the database is read-only (rule M2). Call it
+// after loading the state from which the end is decided.
+Task<absl::Status> CheckNotFenced(const control::Context& context);
+// Once every shard is fenced: ends a load of rows that is decided, and makes any other check again.
+Task<absl::Status> SettleRowLoad(const control::Context& context);
+
 // Takes the unfinished import over in order to remove it.
 State BeginAbort(const control::Context& context, v1::CopyState copy, uint64_t run);
 bool IsAborting(const v1::CopyState& copy);

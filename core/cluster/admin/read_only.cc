@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/mutant.h"
+#include "core/cluster/admin/import_steps.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/control/shard_control.h"
 #include "core/cluster/live/leave.h"
@@ -56,6 +57,7 @@ control::JobResult ReadOnly(control::JobRef job) {
   state->set_shards_read_only(context.options.num_shards);
   state->set_fence_timestamp(CommonTimestamp(replies));
   if (state->fence_timestamp() != 0) co_return response;
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await import_steps::SettleRowLoad(context));
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp fence, co_await context.router.GetTimestamp());
   control.mutable_write_fence()->set_timestamp(fence.value());
   GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await control::ControlAll(context, control));

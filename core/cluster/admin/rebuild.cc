@@ -6,6 +6,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/topology_store.h"
+#include "core/cluster/api/scrub_verdict.h"
 #include "core/cluster/members/edits.h"
 #include "core/cluster/scrub/findings.h"
 #include "core/shard/meta_members.h"
@@ -56,7 +57,8 @@ Task<std::vector<v1::NodeScrub>> SurveyScrubs(const control::Context& context, u
 }
 
 Task<absl::StatusOr<v1::MetaStateView>> RebuildNode(const control::Context& context,
-                                                    v1::MetaStateView meta, v1::NodeChange change) {
+                                                    v1::MetaStateView meta, v1::NodeChange change,
+                                                    bool automatic) {
   const int node = FindNode(meta.topology(), change.name());
   if (node < 0) co_return NoSuchNode(meta.topology(), change.name());
   const v1::MetaMember* const member = shard::FindMember(meta, NodeId(node));
@@ -71,12 +73,21 @@ Task<absl::StatusOr<v1::MetaStateView>> RebuildNode(const control::Context& cont
   v1::MembershipRequest request;
   request.mutable_rebuild()->set_name(change.name());
   request.mutable_rebuild()->set_store_id(store.value());
+  v1::RepairedDamage repaired;
+  repaired.set_node(change.name());
+  repaired.set_finding(scrub::DamageSummary(context.host.DamageOf(NodeId(node))));
+  repaired.set_unix_ms(context.env.clock.WallUnixMilliseconds());
+  repaired.set_request(LatestScrubRequest(nodes));
   const uint64_t surveyed = meta.topology().revision();
   const TopologyEdit edit = [&](const v1::MetaStateView& state, v1::Topology* topology) {
     if (shard::IsRetired(topology->members(node), store)) return absl::OkStatus();
     // Another rebuild may have taken one of the replicas that the survey counted.
     if (topology->revision() != surveyed) {
       return absl::UnavailableError("another command has changed the members; try again");
+    }
+    if (automatic && shard::FeaturesOf(state).repair_records &&
+        !GRAPHDB_MUTANT("rule-D3.finding-outlives-repair")) {
+      *topology->mutable_members(node)->mutable_repaired() = repaired;
     }
     return EditTopology(request, state, topology);
   };
@@ -103,7 +114,7 @@ Task<absl::Status> AutoRebuild::RebuildOne() {
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context_.MetaState());
     if (meta.topology().repair_after_ms() == 0) break;
     const absl::StatusOr<v1::MetaStateView> rebuilt =
-        co_await RebuildNode(context_, std::move(meta), change);
+        co_await RebuildNode(context_, std::move(meta), change, /*automatic=*/true);
     refusal.Update(rebuilt.status());
     if (!rebuilt.ok()) continue;
     GRAPHDB_COVER("scrub.rebuilt_automatically");

@@ -18,7 +18,8 @@ Task<std::vector<v1::NodeScrub>> SurveyScrubs(const control::Context& context, u
 // `meta` must be current. Returns the state after the change. Nothing happens if the node no longer
 // has the store that `change` names.
 Task<absl::StatusOr<v1::MetaStateView>> RebuildNode(const control::Context& context,
-                                                    v1::MetaStateView meta, v1::NodeChange change);
+                                                    v1::MetaStateView meta, v1::NodeChange change,
+                                                    bool automatic = false);
 
 // Rebuilds the nodes that report damage while automatic repair is enabled.
 class AutoRebuild {

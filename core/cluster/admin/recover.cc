@@ -221,6 +221,7 @@ v1::ReplicaLogs OwnReplicaLogs(const control::Context& context) {
     log->set_lag(host.lag());
     log->set_leaderless(host.leader_node() == kNoNode);
     log->set_receives_snapshot(host.receives_snapshot());
+    for (const NodeId node : raft.StuckFollowers()) log->add_stuck_nodes(node.value());
   });
   return logs;
 }

@@ -7,17 +7,13 @@
 #include "absl/algorithm/container.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/rebuild.h"
+#include "core/cluster/admin/topology_store.h"
+#include "core/cluster/api/scrub_verdict.h"
 #include "core/cluster/scrub/findings.h"
 #include "core/shard/meta_members.h"
 
 namespace graphdb::cluster::admin {
 namespace {
-
-uint64_t LatestScrubRequest(const std::vector<v1::NodeScrub>& nodes) {
-  uint64_t request = 0;
-  for (const v1::NodeScrub& node : nodes) request = std::max(request, node.record().request());
-  return request;
-}
 
 std::map<uint32_t, v1::ReplicaCheck> LatestChecks(const control::Context& context,
                                                   const std::vector<v1::NodeScrub>& nodes) {
@@ -63,6 +59,22 @@ bool AwaitsVerdict(const v1::ReplicaCheck& latest, const v1::NodeScrub& node) {
          });
 }
 
+Task<absl::Status> Acknowledge(const control::Context& context) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context.MetaState());
+  const TopologyEdit forget = [](const v1::MetaStateView&, v1::Topology* topology) {
+    for (v1::Member& member : *topology->mutable_members()) member.clear_repaired();
+    return absl::OkStatus();
+  };
+  co_return (co_await UpdateTopology(context, std::move(meta), forget)).status();
+}
+
+// This node's replica of the meta group may not know yet of a rebuild that has already begun.
+Task<v1::Topology> LatestTopology(const control::Context& context) {
+  if (context.host.LeaderOf(kMetaGroup) == kNoNode) co_return context.host.Meta().topology();
+  const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState();
+  co_return meta.ok() ? meta->topology() : context.host.Meta().topology();
+}
+
 }  // namespace
 
 control::JobResult Scrub(control::JobRef job) {
@@ -72,6 +84,7 @@ control::JobResult Scrub(control::JobRef job) {
         "this command needs cluster version 4; the cluster switches to it once every node is "
         "running and has been upgraded");
   }
+  if (job->request.scrub().acknowledge()) GRAPHDB_CO_RETURN_IF_ERROR(co_await Acknowledge(context));
   std::vector<v1::NodeScrub> nodes = co_await SurveyScrubs(context, 0);
   if (job->request.scrub().start()) {
     const uint64_t next = LatestScrubRequest(nodes) + 1;
@@ -93,6 +106,10 @@ control::JobResult Scrub(control::JobRef job) {
   for (v1::NodeScrub& node : nodes) {
     if (node.error().empty() && node.record().files().request() < request) report.set_running(true);
     *report.add_nodes() = std::move(node);
+  }
+  const v1::Topology topology = co_await LatestTopology(context);
+  for (const v1::Member& member : topology.members()) {
+    if (member.has_repaired()) *report.add_repaired() = member.repaired();
   }
   co_return response;
 }

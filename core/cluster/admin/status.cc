@@ -10,6 +10,7 @@
 #include "core/cluster/admin/health.h"
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/admin/member_names.h"
+#include "core/cluster/api/health_text.h"
 #include "core/cluster/api/repair.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/live/route.h"
@@ -112,6 +113,7 @@ void AddHealth(const control::Context& context, v1::NodeStatus* status) {
     led = led && votes && host->leader_node() != kNoNode;
   }
   status->set_note(context.host.Ailment());
+  *status->mutable_fitness() = context.host.fitness();
   const bool complete = led && status->note().empty() && !context.host.declines_leadership();
   status->set_health(complete ? v1::HEALTHY : v1::DEGRADED);
   if (context.host.draining()) status->set_health(v1::NODE_DRAINING);
@@ -127,6 +129,7 @@ void AddHealth(const control::Context& context, v1::NodeStatus* status) {
 std::string WhyUnreachable(const control::Context& context, NodeId node) {
   std::string damage = scrub::DamageText(context.NodeName(node), context.host.DamageOf(node));
   if (!damage.empty()) return damage;
+  if (context.router.HasFaultyLink(node)) return kFaultyLinkText;
   const v1::MetaStateView& meta = context.host.Meta();
   if (IsLeaving(meta, node) &&
       meta.topology().members(static_cast<int>(node.value())).drained_by_repair()) {
@@ -172,8 +175,10 @@ Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
     if (answer->has_replicas()) reports[i].replicas = answer->replicas();
   }
   co_await AskForMissingReplicas(context, &reports);
-  for (uint32_t i = 0; i < reports.size(); ++i)
+  for (uint32_t i = 0; i < reports.size(); ++i) {
     reports[i].damage = context.host.DamageOf(NodeId(i));
+    reports[i].link_is_faulty = context.router.HasFaultyLink(NodeId(i));
+  }
   co_return reports;
 }
 

@@ -25,6 +25,7 @@ struct Tuning {
   uint32_t snapshot_window = 8;   // pieces in flight, since cluster version 4
   bool ingests_snapshots = true;  // by env::SortedLoad instead of batches
   bool sends_runs = true;  // imports and backfills store sorted runs, since cluster version 10
+  size_t link_probe_bytes = 10'000;  // more than a jumbo frame
   // Reads: a range, a response, a page of a scan, a request.
   uint32_t read_entries_max = 10'000;
   size_t read_bytes_max = 4u << 20;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/chains.h"
+#include "core/cluster/backup/claim.h"
 #include "core/cluster/backup/inspection.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/backup/steps.h"
@@ -140,6 +141,9 @@ Task<absl::StatusOr<v1::MetaStateView>> Start(const Context& context, v1::MetaSt
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Probed probed,
                               co_await MarkTarget(context, before, store, settings.url()));
   const std::string& token = probed.token;
+  if (token == before.token()) {
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await CheckClaim(context, meta, store)).status());
+  }
   *warnings = probed.warnings;
   const int64_t now_ms = context.env.clock.WallUnixMilliseconds();
   const Edit start = [&](const v1::MetaStateView&, v1::BackupState* state) {

@@ -62,7 +62,7 @@ void Driver::Tick() {
     const bool on_time =
         flush_due_.has_value() && now >= *flush_due_ && now < *flush_due_ + interval;
     flush_due_ = (on_time ? *flush_due_ : now) + interval;
-    Start(&log_, ShipLog(context_, progress_), kLogPauseMax);
+    Start(&log_, ShipLog(context_, &progress_), kLogPauseMax);
   }
   StartFullIfDue();
   // After a loss, pruning may no longer be due, and then it has no problem either.
@@ -101,7 +101,8 @@ void Driver::CheckIfDue() {
   const v1::BackupState& state = context_.host.Meta().backup();
   const Instant now = context_.env.clock.Monotonic();
   if (!checked_at_.has_value()) checked_at_ = now;
-  if (checking_ || !state.running() || now < *checked_at_ + CheckInterval(state, patrol_) ||
+  if (checking_ || !state.running() || state.displaced() ||
+      now < *checked_at_ + CheckInterval(state, patrol_) ||
       GRAPHDB_MUTANT("rule-B9.checks-periodically")) {
     return;
   }

@@ -43,7 +43,7 @@ class Driver {
   Activity full_{&v1::BackupState::mutable_full_problem};
   Activity pruning_{&v1::BackupState::mutable_prune_problem};
   std::optional<Instant> flush_due_;
-  Progress progress_;
+  Progress progress_{context_};
   bool checking_ = false;
   std::optional<Instant> checked_at_;
   Patrol patrol_;

@@ -277,7 +277,8 @@ Task<absl::Status> FullRun::Finish() {
   if (may_be_recorded_) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await Update(context_, meta_, mark));
   }
-  const v1::BackupPiece manifest;
+  v1::BackupPiece manifest;
+  if (run_.writer() != 0) manifest.add_writers(run_.writer());
   co_return co_await writer_.Finish(manifest);
 }
 

@@ -53,8 +53,14 @@ bool IsInterruption(const v1::RunningFull& run, const absl::Status& status) {
 }
 
 // What cannot be removed is left to pruning. One more part than recorded may have been stored.
-Task<absl::Status> RemoveParts(const Context& context, std::string url, v1::RunningFull run) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, url));
+Task<absl::Status> RemoveParts(const Context& context, v1::MetaStateView meta,
+                               v1::RunningFull run) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store,
+                              OpenStore(context, meta.backup().settings().url()));
+  // A copy inherits the record of a snapshot that its original may have finished since.
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::BackupClaim claim,
+                              co_await CheckClaim(context, meta, store));
+  if (IsClaimedElsewhere(context, claim)) co_return absl::OkStatus();
   const Piece piece = PieceOfRun(run);
   for (uint32_t part = 1; part <= run.full().parts() + 1; ++part) {
     auto removed = store->Remove(piece.ObjectName(part));
@@ -85,7 +91,7 @@ Task<absl::Status> Abandon(const Context& context, uint64_t at) {
   }
   // A recovery may have lost the record that it was finishing.
   if (!run.finishing() && run.full().history() == control::HistoryOf(meta).id) {
-    (void)co_await RemoveParts(context, meta.backup().settings().url(), run);
+    (void)co_await RemoveParts(context, meta, run);
   }
   const Edit forget = [at](const v1::MetaStateView&, v1::BackupState* state) {
     if (RunningAt(*state) == at) state->clear_running_full();
@@ -185,9 +191,11 @@ Task<absl::Status> ShipFullSnapshot(const Context& context, Progress* progress) 
   if (state.has_running_full() && !IsWorthContinuing(state)) {
     co_return co_await Abandon(context, RunningAt(state));
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, state.settings().url()));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, co_await progress->claim.Open(meta));
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::RunningFull planned, co_await PlanRun(context, state, store));
+  if (!state.has_running_full() && shard::FeaturesOf(meta).backup_claims) {
+    planned.set_writer(progress->claim.writer());
+  }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool ended, co_await HasChainEnded(context, meta));
   if (ended && !state.has_running_full()) co_return absl::CancelledError("");
   FullRun run(context, meta, planned, store, progress);

@@ -110,11 +110,14 @@ absl::Status CheckNotInUse(const v1::BackupInventory& found, int64_t started_ms,
 // Objects that are not part of a backup stay.
 Task<absl::Status> RemovePage(control::JobRef job, env::ObjectStore& store,
                               const Objects& objects) {
+  const std::string claims = ClaimName(job->request.backup().forget().history(), "");
   for (size_t first = 0; first < objects.size(); first += kRemovalsAtOnce) {
     std::vector<Completion<absl::Status>> removals;
     for (size_t i = first; i < std::min(first + kRemovalsAtOnce, objects.size()); ++i) {
       const std::string& name = objects[i].name;
-      if (ParseObjectName(name) || ParseNote(name)) removals.push_back(store.Remove(name));
+      const bool is_claim = absl::StartsWith(name, claims);
+      if (ParseObjectName(name) || ParseNote(name) || is_claim)
+        removals.push_back(store.Remove(name));
     }
     for (Completion<absl::Status>& removal : removals) GRAPHDB_CO_RETURN_IF_ERROR(co_await removal);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await job->WaitForCaller());

@@ -91,7 +91,9 @@ Task<absl::StatusOr<v1::BackupInventory>> TakeInventory(env::ObjectStore& store,
     Describe(chain, &inventory);
   }
   for (const v1::BackupNote& note : notes) {
-    if (IsHole(note) && IsKept(note, all)) AddHole(HoleText(note), &inventory);
+    if (!IsHole(note) || !IsKept(note, all)) continue;
+    AddHole(HoleText(note), &inventory);
+    if (note.kind() == v1::BackupNote::FORKED) AddProblem(HoleText(note), &inventory);
   }
   inventory.set_pieces(all.size());
   for (const Piece& piece : all) inventory.set_bytes(inventory.bytes() + piece.bytes);

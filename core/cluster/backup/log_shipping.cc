@@ -14,6 +14,7 @@
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/shard_control.h"
 #include "core/cluster/control/standing_hold.h"
+#include "core/shard/cluster_version.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -66,11 +67,19 @@ Task<absl::Status> WritePiece(const Context& context, v1::StandingHold hold, Clo
   }
   GRAPHDB_CO_RETURN_IF_ERROR(AddCatalogs(context, meta, piece, &manifest));
   manifest.set_id_bound(meta.id_bound());
+  if (shard::FeaturesOf(meta).backup_claims) {
+    *manifest.mutable_predecessor() = meta.backup().through();
+    *manifest.mutable_writers() = meta.backup().writers();
+  }
+  for (const v1::ClockStep& step : meta.past().steps()) {
+    const Timestamp at(step.timestamp());
+    if (piece.from < at && at <= piece.to) *manifest.add_steps() = step;
+  }
   co_return co_await writer->Finish(std::move(manifest));
 }
 
 Task<absl::Status> ShipPiece(const Context& context, v1::MetaStateView meta, StoreRef store,
-                             ClosedLog log, const Progress& progress) {
+                             ClosedLog log, Progress* progress) {
   const v1::StandingHold hold = meta.backup().hold();
   const Timestamp from(meta.backup().through().timestamp());
   if (from < log.changes_above) co_return absl::CancelledError("");  // `meta` is out of date
@@ -95,24 +104,24 @@ Task<absl::Status> ShipPiece(const Context& context, v1::MetaStateView meta, Sto
     if (state->hold().id() != hold.id() || state->through().timestamp() >= piece.to.value()) {
       return absl::OkStatus();
     }
+    if (shard::FeaturesOf(meta).backup_claims) {
+      // Another leader's piece has come first. This one is a side branch.
+      if (state->through().timestamp() != from.value()) return absl::CancelledError("");
+      state->set_checkpoints(state->checkpoints() + 1);
+    }
     *state->mutable_through() = piece.End();
     if (log.end.has_value()) *state->mutable_end() = piece.End();
-    state->set_full_bytes(progress.full_bytes);
+    state->set_full_bytes(progress->full_bytes);
     UpdateNewest(state);
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, checkpoint));
+  co_await progress->claim.Renew(store, meta);
   if (log.budget_used_percent < kAdvanceAtBudgetPercent &&
       StreamSeed(piece.to.value(), "backup.advance", 0) % kPiecesPerAdvance() != 0) {
     co_return absl::OkStatus();
   }
   co_return co_await control::AdvanceHold(context, hold, log, piece.to);
-}
-
-Task<absl::StatusOr<StoreRef>> OpenTarget(const Context& context, const v1::BackupState& state) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(StoreRef store, OpenStore(context, state.settings().url()));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
-  co_return store;
 }
 
 // The log is stored up to the switch that has ended it. It is of no use without a full snapshot.
@@ -128,11 +137,11 @@ Task<absl::Status> EndAtSwitch(const Context& context, v1::MetaStateView meta) {
 
 }  // namespace
 
-Task<absl::Status> ShipLog(const Context& context, const Progress& progress) {
+Task<absl::Status> ShipLog(const Context& context, Progress* progress) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   const v1::BackupState& state = meta.backup();
   if (!state.running()) co_return (co_await DropHold(context, meta)).status();
-  const absl::StatusOr<StoreRef> store = co_await OpenTarget(context, state);
+  const absl::StatusOr<StoreRef> store = co_await progress->claim.Open(meta);
   if (!state.has_hold()) co_return co_await BeginChainOrWait(context, meta, store);
   // Also while the target is down, so that a lost hold is noticed and a new one does not expire.
   absl::StatusOr<ClosedLog> log = ClosedLog();

@@ -20,7 +20,8 @@ constexpr std::pair<Note::Kind, absl::string_view> kNoteWords[] = {
     {Note::ENDS_AT_SWITCH, "switched"},
     {Note::ENDS_EARLY, "moved"},
     {Note::BEGINS_LATE, "late"},
-    {Note::PRIMARY_LOST, "forced"}};
+    {Note::PRIMARY_LOST, "forced"},
+    {Note::FORKED, "forked"}};
 
 std::string NoteName(const Note& note, absl::string_view word) {
   return absl::StrFormat("%s/%s-%020d", note.history(), word, note.timestamp());
@@ -102,6 +103,12 @@ std::string HoleText(const Note& note) {
                         ", before its database became the follower of a live migration; commits "
                         "from then until the new primary's first full snapshot may be in neither "
                         "backup");
+  }
+  if (note.kind() == Note::FORKED) {
+    return absl::StrCat("after ", at,
+                        ", two databases have used this backup, because one is a copy of the "
+                        "other; it follows only one of them, and `backup status` on the other one "
+                        "says that it has stopped");
   }
   if (note.kind() == Note::PRIMARY_LOST) {
     return absl::StrCat("at ", at,

@@ -1,6 +1,7 @@
 // Notes say how a live migration has ended or begun a chain. The meta group lists them, and the
 // target has them as empty objects (docs/formats/backup.md). A note is a *hole* if commits at a
-// switch may be missing from the backups of both sides.
+// switch may be missing from the backups of both sides. A note of a *fork* is a hole too: the
+// backup lacks the commits of one of two databases (rule B12).
 //
 // Pure functions; thread-safe.
 #pragma once

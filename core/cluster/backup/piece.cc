@@ -37,6 +37,10 @@ v1::Moment Piece::End() const {
   return moment;
 }
 
+std::string ClaimName(absl::string_view history, absl::string_view token) {
+  return absl::StrCat(history, "/writer-", token);
+}
+
 bool IsHistoryId(absl::string_view text) {
   return text.size() == kHistoryBytes &&
          text.find_first_not_of("0123456789abcdef") == absl::string_view::npos;

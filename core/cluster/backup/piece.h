@@ -43,6 +43,9 @@ struct Fault {
   std::string what;
 };
 
+// The object that says which database writes the history. `token` is that of the target's marker.
+std::string ClaimName(absl::string_view history, absl::string_view token);
+
 bool IsHistoryId(absl::string_view text);
 // Unset if the object is not one of a piece.
 std::optional<PieceObject> ParseObjectName(absl::string_view name);

@@ -119,8 +119,7 @@ Task<absl::Status> Prune(const Context& context, Progress* progress) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   if (!IsPruningDue(meta)) co_return absl::OkStatus();
   const v1::BackupState& state = meta.backup();
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, OpenStore(context, state.settings().url()));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, state.token()));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store, co_await progress->claim.Open(meta));
   if (const absl::Status allowed = co_await ProbeRemove(store); !allowed.ok()) {
     co_return absl::Status(allowed.code(),
                            absl::StrCat("cannot delete expired pieces: ", allowed.message()));

@@ -9,8 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/cluster/backup/piece_reader.h"
-#include "core/shard/time_marks.h"
+#include "core/cluster/backup/branches.h"
+#include "core/cluster/backup/time_lookup.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -86,19 +86,9 @@ bool IsBetween(const NamedMoment& moment, const Piece& first, const Piece& last)
   return first.to <= moment.timestamp && moment.timestamp <= last.to;
 }
 
-// The last piece of the log during which the clock showed that time; null if there is none. The
-// times of the pieces do not ascend if the clock was set back.
-const Piece* PieceOfTime(const Stretch& stretch, int64_t unix_ms) {
-  for (size_t i = stretch.logs.size(); i-- > 0;) {
-    const Piece& before = i == 0 ? stretch.full : stretch.logs[i - 1];
-    if (before.unix_ms < unix_ms && unix_ms <= stretch.logs[i].unix_ms) return &stretch.logs[i];
-  }
-  return nullptr;
-}
-
 bool Has(const Stretch& stretch, const NamedMoment& moment) {
-  if (!moment.is_time()) return IsBetween(moment, stretch.full, stretch.last());
-  return moment.unix_ms == stretch.full.unix_ms || PieceOfTime(stretch, moment.unix_ms) != nullptr;
+  return moment.is_time() ? EnclosesTime(stretch, moment.unix_ms)
+                          : IsBetween(moment, stretch.full, stretch.last());
 }
 
 std::string Describe(const std::vector<const Candidate*>& candidates) {
@@ -152,15 +142,31 @@ absl::StatusOr<const Candidate*> Choose(const std::vector<Candidate>& candidates
       absl::StrCat(hole.message(), ". These moments can be restored with --at:", Describe(all)));
 }
 
-Task<absl::StatusOr<Timestamp>> TimestampOf(env::ObjectStore& store, const Stretch& stretch,
-                                            int64_t unix_ms, Retry retry) {
-  const Piece* const found = PieceOfTime(stretch, unix_ms);
-  if (found == nullptr) co_return stretch.full.to;
-  const Piece& piece = *found;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::BackupPiece manifest,
-                              co_await ReadManifest(store, piece, retry));
-  const auto mark = shard::LastMarkBefore(shard::UnpackMarks(manifest.marks()), unix_ms);
-  co_return std::clamp(mark.has_value() ? mark->timestamp : piece.from, stretch.full.to, piece.to);
+// The newest full snapshot from which the log leads to `at`.
+Task<absl::StatusOr<Stretch>> ShortestWay(env::ObjectStore& store, const Candidate& chosen,
+                                          Timestamp at, Retry retry) {
+  const std::vector<Piece>& fulls = chosen.chain->fulls;
+  for (auto full = fulls.rbegin(); full != fulls.rend(); ++full) {
+    if (full->to > at) continue;
+    if (full->to < chosen.stretch.full.to) break;
+    Stretch way = Continue(*full, chosen.chain->logs, at);
+    if (way.logs.empty()) co_return way;
+    const bool continued = co_await IsContinuedBy(store, *full, way.logs.front(), retry);
+    if (continued) co_return way;
+  }
+  co_return absl::DataLossError(
+      absl::StrCat(chosen.stretch.full.ObjectName(),
+                   " and the log after it come from two copies of a database"));
+}
+
+std::string WarnOfFork(const Notes& notes, const Piece& last, Timestamp at) {
+  for (const v1::BackupNote& note : notes) {
+    if (note.kind() == v1::BackupNote::FORKED && note.history() == last.history &&
+        note.timestamp() < at.value()) {
+      return HoleText(note);
+    }
+  }
+  return "";
 }
 
 std::string WarnOfMove(const Piece& last) {
@@ -191,6 +197,9 @@ Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Ret
     return Finished(absl::OkStatus());
   };
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachPage(store, prefix, retry, add));
+  for (Chain& chain : chains) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await DropSideBranches(store, &chain, retry));
+  }
   co_return chains;
 }
 
@@ -204,32 +213,38 @@ std::vector<Stretch> StretchesOf(const Chain& chain) {
 }
 
 Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry retry) {
+  Notes notes;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<Chain> chains,
-                              co_await ListChains(store, retry, std::string()));
+                              co_await ListChains(store, retry, std::string(), &notes));
   std::vector<Candidate> candidates;
   for (const Chain& chain : chains) {
     for (Stretch& stretch : StretchesOf(chain)) candidates.push_back({&chain, std::move(stretch)});
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const Candidate* const chosen, Choose(candidates, wish));
-  const Stretch& stretch = chosen->stretch;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const Candidate* chosen, Choose(candidates, wish));
   Route route;
   if (!wish.moment.has_value()) {
-    route.at = stretch.last().to;
-    route.unix_ms = stretch.last().unix_ms;
-    route.warning = WarnOfLaterChain(chains, stretch.last());
-    if (chosen->chain->moved) route.warning = WarnOfMove(stretch.last());
+    const Piece& last = chosen->stretch.last();
+    route.at = last.to;
+    route.unix_ms = last.unix_ms;
+    route.warning = chosen->chain->moved ? WarnOfMove(last) : WarnOfLaterChain(chains, last);
   } else if (wish.moment->is_time()) {
     route.unix_ms = wish.moment->unix_ms;
+    wish.history = chosen->stretch.full.history;
+    std::vector<const Stretch*> stretches;
+    for (const Candidate& one : candidates) {
+      if (one.stretch.full.history == wish.history) stretches.push_back(&one.stretch);
+    }
     GRAPHDB_CO_ASSIGN_OR_RETURN(route.at,
-                                co_await TimestampOf(store, stretch, *route.unix_ms, retry));
+                                co_await TimestampOfTime(store, stretches, *route.unix_ms, retry));
+    wish.moment = NamedMoment{route.at};
+    GRAPHDB_CO_ASSIGN_OR_RETURN(chosen, Choose(candidates, wish));
   } else {
     route.at = wish.moment->timestamp;
   }
-  const Piece* base = &stretch.full;
-  for (const Piece& full : chosen->chain->fulls) {
-    if (full.to <= route.at) base = &full;
+  GRAPHDB_CO_ASSIGN_OR_RETURN(route.pieces, co_await ShortestWay(store, *chosen, route.at, retry));
+  if (std::string fork = WarnOfFork(notes, route.pieces.last(), route.at); !fork.empty()) {
+    route.warning = std::move(fork);
   }
-  route.pieces = Continue(*base, chosen->chain->logs, route.at);
   co_return route;
 }
 

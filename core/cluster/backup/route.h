@@ -1,7 +1,7 @@
 // Which moments a target can restore, and which pieces lead to one of them (rule B4).
 //
-// Pieces of different chains are never combined. Those of one chain may overlap, because a leader
-// may have stored a piece that its successor did not learn of.
+// Pieces of different chains are never combined. Neither are the branches of one chain
+// (branches.h).
 //
 // Deterministic thread only.
 #pragma once

@@ -92,7 +92,8 @@ v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms) {
   }
   // If the log is being stored, the node that missed the marker was looking at the wrong place.
   const bool emptied = state.marker_missing() && (!state.running() || !state.log_problem().empty());
-  if (const std::optional<v1::BackupRange> period = PeriodOf(meta); period && !emptied) {
+  if (const std::optional<v1::BackupRange> period = PeriodOf(meta);
+      period && !emptied && !state.displaced()) {
     *status.mutable_oldest() = period->first();
     *status.mutable_newest() = period->last();
   }

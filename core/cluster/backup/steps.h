@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/cluster/backup/claim.h"
 #include "core/cluster/backup/piece_writer.h"
 #include "core/cluster/backup/state.h"
 #include "core/cluster/backup/target_check.h"
@@ -17,6 +18,9 @@ namespace graphdb::cluster::backup {
 
 // What the activities on one node tell each other.
 struct Progress {
+  explicit Progress(const control::Context& context) : claim(context) {}
+
+  Claim claim;
   uint64_t full_bytes = 0;  // stored of the running full snapshot
   // The checksums of the first parts of the full snapshot with that timestamp.
   uint64_t hashed_full = 0;
@@ -27,7 +31,7 @@ struct Progress {
 };
 
 // Takes or drops the hold as needed, and stores the changes since the last piece (rule B2).
-Task<absl::Status> ShipLog(const control::Context& context, const Progress& progress);
+Task<absl::Status> ShipLog(const control::Context& context, Progress* progress);
 
 // Also true while one is unfinished, which is then continued or abandoned.
 bool IsFullSnapshotDue(const v1::MetaStateView& meta);

@@ -46,7 +46,7 @@ class ControlHost {
   virtual NodeId LeaderOf(ShardId group) const = 0;
   // An encoded LiveRole of a shard in which this node has no vote; null if none was announced.
   virtual const std::string* AnnouncedRole(ShardId shard) const = 0;
-  // Names a full disk or a replica that is far behind; empty if there is neither.
+  // Why the node is not healthy, if it knows; otherwise empty.
   virtual std::string Ailment() const = 0;
   virtual bool HasStoppedAsOutdated(NodeId node) const = 0;
   // No client is admitted until this node has applied that revision.
@@ -61,6 +61,7 @@ class ControlHost {
   virtual v1::UpgradeHold upgrade_hold() const { return {}; }
   // `saved` runs once the merged hold is durable. Requires groups_started().
   virtual void MergeHold(const v1::UpgradeHold& hold, absl::AnyInvocable<void()> saved) { saved(); }
+  virtual v1::NodeFitness fitness() const { return {}; }
   virtual std::vector<v1::Outage> Outages() const { return {}; }
   // As in ClusterStatus.
   virtual std::string RepairNote() const { return ""; }

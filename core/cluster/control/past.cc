@@ -4,6 +4,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/control/version_gate.h"
 #include "core/shard/cluster_version.h"
@@ -27,7 +28,13 @@ absl::StatusOr<Timestamp> ChooseTimestamp(const NamedMoment& moment, const v1::F
   if (found.oldest().timestamp() == 0)
     return absl::UnavailableError("the database has only just begun to keep its past; try again");
   const std::vector<shard::TimeMark> marks = shard::UnpackMarks(found.marks());
-  const Timestamp at = marks.empty() ? moment.timestamp : marks.front().timestamp;
+  if (marks.size() > 1 && !GRAPHDB_MUTANT("rule-B5.ambiguous-read")) {
+    std::vector<Timestamp> choices;
+    choices.reserve(marks.size());
+    for (const shard::TimeMark& mark : marks) choices.push_back(mark.timestamp);
+    return shard::AmbiguousTime(named, choices);
+  }
+  const Timestamp at = marks.empty() ? moment.timestamp : marks.back().timestamp;
   if (at.value() < found.oldest().timestamp()) {
     return absl::FailedPreconditionError(absl::StrCat(
         named, " is no longer kept; the oldest moment that can be read is ",

@@ -34,8 +34,13 @@ bool Promotes(const raft::Config& config, const raft::Config& next) {
 
 }  // namespace
 
-Membership::Membership(const NodeOptions& options, env::Env& env, Router& router)
-    : options_(options), env_(env), sync_([&router](TopologySync::Done done) {
+Membership::Membership(const NodeOptions& options, env::Env& env, Router& router,
+                       const PeerVitals& vitals)
+    : options_(options),
+      env_(env),
+      router_(router),
+      vitals_(vitals),
+      sync_([&router](TopologySync::Done done) {
         Spawn(ReadTopologyRevision(router), std::move(done));
       }) {}
 
@@ -76,6 +81,7 @@ void Membership::Advance(GroupHost& group, const v1::MetaStateView& meta, bool f
   }
   if (pauses || to == kNoReplica) return;
   const bool better = status.config.voters.at(to) == preferred && preferred != options_.self &&
+                      !vitals_.WaitsToLead(preferred) && !router_.HasFaultyLink(preferred) &&
                       !GRAPHDB_MUTANT("rule-I2.hand-to-preferred");
   if (fit && !better && !IsSurplus(status, meta, to)) return;
   tried = now;

@@ -9,6 +9,7 @@
 //      committed so far.
 //   3. Leadership is handed over only to a voter that has the whole log, was
 //      heard from lately and didn't say that it declines.
+//   4. A fit leader keeps its group while the preferred node waits to lead (rule H4).
 //
 // Deterministic thread only.
 #pragma once
@@ -17,6 +18,7 @@
 
 #include "core/base/flat_map.h"
 #include "core/cluster/api/node_options.h"
+#include "core/cluster/members/peer_vitals.h"
 #include "core/cluster/members/topology_sync.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/topology/placement.h"
@@ -32,7 +34,7 @@ class Membership {
   static constexpr Duration kHeardWithin = Duration::Milliseconds(500);
   static constexpr Duration kTransferPause = Duration::Milliseconds(1500);
 
-  Membership(const NodeOptions& options, env::Env& env, Router& router);
+  Membership(const NodeOptions& options, env::Env& env, Router& router, const PeerVitals& vitals);
 
   void NoteHeard(NodeId node) { heard_[node] = env_.clock.Monotonic(); }
   bool Hears(NodeId node) const { return Lately(heard_, node); }
@@ -61,6 +63,8 @@ class Membership {
 
   const NodeOptions& options_;
   env::Env& env_;
+  const Router& router_;
+  const PeerVitals& vitals_;
   FlatMap<NodeId, Instant> heard_;
   FlatMap<NodeId, Instant> declined_;
   std::map<ShardId, Instant> transfer_tried_;

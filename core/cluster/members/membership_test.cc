@@ -36,7 +36,8 @@ TEST_F(MembershipTest, AnUnfitLeaderThatNobodyRelievesTakesInMembers) {
   newcomer->set_store_id(14);
   UnusedRouterHost router_host;
   Router router(options_, env_, link_, router_host);
-  Membership membership(options_, env_, router);
+  const PeerVitals vitals(env_.clock);
+  Membership membership(options_, env_, router, vitals);
   membership.NoteHeard(NodeId(1));
   membership.Advance(host_, meta, /*fit=*/false);
   EXPECT_TRUE(host_.raft()->transferring());

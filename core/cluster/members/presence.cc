@@ -48,12 +48,16 @@ void Presence::PassIfAllHaveAnswered() {
 void Presence::Pass() {
   if (passed_ == nullptr || roster_.record().outdated()) return;
   std::exchange(passed_, nullptr)();
+  link_.HoldRaft(AwaitsAnswerAtNewAddresses());
 }
 
 void Presence::Tick(bool disk_low) {
   disk_low_ = disk_low;
   if (!roster_.has_key()) return;
-  std::string summary = absl::StrCat(disk_low, roster_.has_durable_key());
+  link_.HoldRaft(AwaitsAnswerAtNewAddresses());
+  StopIfUnanswered();
+  std::string summary = absl::StrCat(disk_low, roster_.has_durable_key(), groups_.started(),
+                                     own_vitals_.waits_to_lead());
   groups_.VisitHosts([&summary](const GroupHost& host) {
     if (host.is_leader()) absl::StrAppend(&summary, " ", host.group().value());
   });
@@ -80,6 +84,8 @@ v1::Presence Presence::Compose(NodeId to) const {
   presence.set_zone(options_.zone);
   presence.set_key_epoch(roster_.durable_key_epoch());
   presence.set_scrub_request(scrub_request_);
+  *presence.mutable_vitals() = own_vitals_;
+  presence.mutable_vitals()->set_unix_ms(static_cast<uint64_t>(env_.clock.WallUnixMilliseconds()));
   if (damage_.ByteSizeLong() != 0) *presence.mutable_damage() = damage_;
   if (roster_.upgrade_hold().ByteSizeLong() != 0) {
     *presence.mutable_upgrade_hold() = roster_.upgrade_hold();
@@ -122,6 +128,7 @@ void Presence::OnPresence(NodeId from, StoreId store, const v1::Presence& presen
   if (presence.outdated() && !HasStoppedAsOutdated(from)) {
     env_.log.Log(env::LogLevel::kError, "cluster", OutdatedText(options_.peers[from.value()].name));
   }
+  if (presence.has_vitals() && !IsOfCopy(from, presence)) vitals_.Add(from, presence.vitals());
   said_[from] = {now, presence.disk_low(), presence.outdated(), store, presence.damage()};
   scrub_request_ = std::max(scrub_request_, presence.scrub_request());
   users_revision_ = std::max(users_revision_, presence.users_revision());
@@ -140,6 +147,30 @@ void Presence::OnPresence(NodeId from, StoreId store, const v1::Presence& presen
     Send(from, std::move(answer));
   }
   PassIfAllHaveAnswered();
+}
+
+// The heartbeats of a copy would deny the leaderships of its original.
+bool Presence::AwaitsAnswerAtNewAddresses() const {
+  return said_.empty() && roster_.NewerOwnAddresses(groups_.meta()).has_value();
+}
+
+// The peers answer a copy at the addresses of its original, so this is all that it can learn.
+void Presence::StopIfUnanswered() {
+  const auto accepts = [this](NodeId node) { return env_.network.IsConnected(node); };
+  if (!AwaitsAnswerAtNewAddresses() || !absl::c_all_of(OtherPeers(options_), accepts) ||
+      OtherPeers(options_).size() < 2) {
+    return unanswered_since_.reset();
+  }
+  const Instant now = env_.clock.Monotonic();
+  if (!unanswered_since_.has_value()) unanswered_since_ = now;
+  if (now - *unanswered_since_ < kAddressesTakenWithin || GRAPHDB_MUTANT("rule-P4.copy-stops")) {
+    return;
+  }
+  GRAPHDB_COVER("members.copy_stopped");
+  env_.process.Halt(absl::FailedPreconditionError(absl::StrCat(
+      "the other nodes are running, but do not answer at the new addresses of ", identity_.node,
+      ". If these folders are a copy, its original is still the member; restore a backup to get "
+      "a separate database. Otherwise check that the peers can reach the new addresses")));
 }
 
 void Presence::StopAsOutdated(NodeId witness) {

@@ -111,9 +111,16 @@ void Steward::Offer(v1::Topology next) {
   groups_.meta_host()->Propose(std::move(command));
 }
 
-void Steward::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
+void Steward::OnPresence(NodeId from, StoreId store, const v1::Presence& presence, bool of_copy) {
+  const Instant now = env_.clock.Monotonic();
+  const bool runs = presence.has_own();  // it has passed the check of its store
+  if (runs && !presence.has_addresses()) heard_unmoved_[from] = now;
   if (!groups_.LeadsMeta() || !HasTopology(groups_.meta())) return;
   if (presence.has_key()) ConfirmKey(from, store, presence.key_epoch());
+  const auto unmoved = heard_unmoved_.find(from);
+  const bool has_rival = presence.has_addresses() && unmoved != heard_unmoved_.end() &&
+                         now - unmoved->second < kOriginalSilentFor;
+  if ((of_copy || has_rival) && !GRAPHDB_MUTANT("rule-P4.original-keeps-addresses")) return;
   ChangeZone(from, store, presence.zone());
   if (presence.has_addresses()) ChangeAddresses(from, presence.addresses());
 }

@@ -5,6 +5,8 @@
 // Invariants:
 //   1. The key is sent only to a store that the meta group has recorded for that node, and only
 //      until that store has confirmed it.
+//   2. A process gives a store new addresses only if no other process with that store has been
+//      heard lately, and none has had a longer log (rule P4).
 //
 // Deterministic thread only.
 #pragma once
@@ -39,10 +41,12 @@ class Steward {
 
   // These do nothing unless this node leads the meta group.
   void Tick();
-  void OnPresence(NodeId from, StoreId store, const v1::Presence& presence);
+  // `of_copy` is as in Presence::IsOfCopy.
+  void OnPresence(NodeId from, StoreId store, const v1::Presence& presence, bool of_copy);
 
  private:
   static constexpr Duration kDismissEvery = Duration::Milliseconds(250);
+  static constexpr Duration kOriginalSilentFor = Duration::Seconds(1);
 
   Task<void> RecordAndAdmit(NodeId node, StoreId store);
   void ConfirmKey(NodeId node, StoreId store, uint64_t key_epoch);
@@ -61,6 +65,7 @@ class Steward {
   std::string last_note_;  // that was logged
   std::set<NodeId> admitting_;
   std::map<NodeId, Instant> dismissed_;
+  std::map<NodeId, Instant> heard_unmoved_;  // when a process without new addresses last spoke
 };
 
 }  // namespace graphdb::cluster

@@ -42,6 +42,7 @@ class StoreCheck {
     presence->mutable_own()->set_store(identity_.store.value());
     presence->mutable_own()->set_process(process_);
     presence->mutable_own()->set_log_sequence(sequence);
+    presence->mutable_own()->set_recovered_sequence(recovered_);
   }
 
   // Returns true if the message shows that this node's store is outdated.
@@ -49,12 +50,23 @@ class StoreCheck {
     if (presence.has_own()) {
       v1::Presence::Progress& seen = seen_[from];
       const v1::Presence::Progress& own = presence.own();
-      if (seen.store() != own.store() || seen.log_sequence() < own.log_sequence()) seen = own;
+      const bool newer = seen.store() != own.store() || seen.log_sequence() < own.log_sequence();
+      if (newer && !IsOfCopy(from, presence)) seen = own;
     }
     if (presence.answers() == process_) answered_.insert(from);
     const v1::Presence::Progress& ours = presence.seen();
     return asking_ && ours.store() == identity_.store.value() && ours.process() != process_ &&
            ours.log_sequence() > recovered_;
+  }
+
+  // Whether another process with the sender's store has reported a block that the sender did not
+  // find at its start.
+  bool IsOfCopy(NodeId from, const v1::Presence& presence) const {
+    const auto seen = seen_.find(from);
+    const v1::Presence::Progress& own = presence.own();
+    return seen != seen_.end() && seen->second.store() == own.store() &&
+           seen->second.process() != own.process() && own.recovered_sequence() != 0 &&
+           seen->second.log_sequence() > own.recovered_sequence();
   }
 
  private:

@@ -12,6 +12,7 @@
 #include "core/cluster/admin/import_yield.h"
 #include "core/cluster/admin/rebuild.h"
 #include "core/cluster/backup/state.h"
+#include "core/cluster/members/gray_watch.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/outage_watch.h"
 #include "core/cluster/members/presence.h"
@@ -22,6 +23,7 @@
 #include "core/cluster/node/admission.h"
 #include "core/cluster/node/bootstrap.h"
 #include "core/cluster/node/client_gate.h"
+#include "core/cluster/node/condition.h"
 #include "core/cluster/node/drain.h"
 #include "core/cluster/node/first_state.h"
 #include "core/cluster/node/founder.h"
@@ -34,7 +36,6 @@
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/replica/damage.h"
 #include "core/cluster/replica/disk_watch.h"
-#include "core/cluster/replica/fitness.h"
 #include "core/cluster/replica/group_table.h"
 #include "core/cluster/replica/kv_guard.h"
 #include "core/cluster/replica/staged_snapshot.h"
@@ -96,7 +97,12 @@ class Node::Impl final : public PeerHandler,
   void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) override {
     groups_.OnSnapshotPiece(from, piece);
   }
-  void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) override;
+  void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) override {
+    groups_.OnSnapshotAck(from, ack);
+  }
+  void OnLinkProbe(NodeId from, const v1::LinkProbe& probe) override {
+    gray_.links().OnProbe(from, probe);
+  }
   void OnRequest(NodeId from, StoreId store, RpcRequest request) override;
   // BootstrapHost
   void WriteFirstState() override;
@@ -122,7 +128,9 @@ class Node::Impl final : public PeerHandler,
   const shard::ShardMap& Map() const override { return groups_.map(); }
   const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
+  bool HasFaultyLink(NodeId node) const override { return gray_.links().IsFaulty(node); }
   // ControlHost
+  v1::NodeFitness fitness() const override { return gray_.fitness().verdict(); }
   bool groups_started() const override { return groups_.started(); }
   bool draining() const override { return drainer_.started(); }
   const v1::MetaStateView& Meta() const override { return groups_.meta(); }
@@ -139,7 +147,7 @@ class Node::Impl final : public PeerHandler,
   const std::string* AnnouncedRole(ShardId shard) const override {
     return presence_.LiveRoleOf(shard);
   }
-  std::string Ailment() const override;
+  std::string Ailment() const override { return condition_.Ailment(); }
   bool HasStoppedAsOutdated(NodeId node) const override {
     return presence_.HasStoppedAsOutdated(node);
   }
@@ -165,7 +173,7 @@ class Node::Impl final : public PeerHandler,
   void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
   void StartGroups();
   void OnMeta();
-  bool IsFit() const { return fitness_.fit() && !disk_.low() && !scrubber_.suspect(); }
+  bool IsFit() const { return condition_.IsFitToLead(); }
   void Tick();
   void SlowTick();
 
@@ -184,13 +192,13 @@ class Node::Impl final : public PeerHandler,
   OutageWatch outages_{options_, env_};
   Steward steward_{options_, env_, link_, router_, roster_, groups_, outages_};
   ReplicaKeeper keeper_{env_, router_, roster_, groups_};
-  Membership membership_{options_, env_, router_};
+  Membership membership_{options_, env_, router_, presence_.vitals()};
   const std::function<void(GroupHost&)> advance_members_ = [this](GroupHost& group) {
     if (!drainer_.started() && !group.muted()) membership_.Advance(group, Meta(), IsFit());
   };
   Founder founder_{env_, groups_, admission_, keeper_, advance_members_};
   Upgrade upgrade_{options_, env_};
-  Fitness fitness_{env_};
+  GrayWatch gray_{options_, env_, link_, groups_, presence_, membership_};
   DiskWatch disk_{options_, env_};
   Readiness readiness_{groups_};
   Gateway gateway_{options_, env_, router_};
@@ -200,6 +208,7 @@ class Node::Impl final : public PeerHandler,
   Handover handover_{groups_, membership_};
   Drainer drainer_{env_,
                    [this] { return handover_.Step(gateway_.running() + gate_.past_reads() == 0); }};
+  const Condition condition_{scrubber_, disk_, gray_, readiness_, drainer_};
   ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateway_, admin_, drainer_}};
 
   raft::RecoveredLog recovered_;
@@ -340,6 +349,7 @@ void Node::Impl::OnMeta() {
 
 void Node::Impl::Tick() {
   const Instant due = groups_.Tick();
+  gray_.Tick();
   presence_.Tick(disk_.low());
   env_.scheduler.After(std::max(due - env_.clock.Monotonic(), kTickMin), "node.tick",
                        [this] { Tick(); });
@@ -349,7 +359,7 @@ void Node::Impl::SlowTick() {
   env_.scheduler.After(Membership::kPeriod, "node.slow_tick", [this] { SlowTick(); });
   groups_.log().Tick();
   gateway_.Tick();
-  fitness_.LookAtLog(groups_.log());
+  gray_.Look();
   disk_.Look();
   // Readiness follows the disk at once, so the check of writes must not wait for the next tick.
   if (disk_.low() != presence_.IsDiskLow(options_.self)) presence_.Tick(disk_.low());
@@ -417,13 +427,9 @@ void Node::Impl::OnStranger(NodeId from, const v1::PeerMessage& message) {
 
 void Node::Impl::OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {
   presence_.OnPresence(from, store, presence);
-  if (presence.has_own()) outages_.NoteProcess(from, presence.own().process());
-  steward_.OnPresence(from, store, presence);
-}
-
-void Node::Impl::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
-  GroupHost* const host = groups_.Find(ShardId(static_cast<uint16_t>(ack.group())));
-  if (host != nullptr) host->OnSnapshotAck(from, ack);
+  const bool of_copy = presence_.IsOfCopy(from, presence);
+  if (presence.has_own() && !of_copy) outages_.NoteProcess(from, presence.own().process());
+  steward_.OnPresence(from, store, presence, of_copy);
 }
 
 void Node::Impl::OnRequest(NodeId from, StoreId store, RpcRequest request) {
@@ -497,19 +503,12 @@ std::string Node::Impl::RepairNote() const {
   return step.next.has_value() ? "" : step.note;
 }
 
-std::string Node::Impl::Ailment() const {
-  if (std::string finding = scrubber_.Finding(); !finding.empty()) return finding;
-  return disk_.low() ? disk_.Text() : readiness_.Lag();
-}
-
 std::string Node::Impl::WhyNotReady() const {
-  if (std::string finding = scrubber_.WhyAvoided(); !finding.empty()) return finding;
-  if (disk_.low()) return disk_.Text();
-  if (drainer_.started()) return "the node is shutting down";
   // A learner never campaigns, so it remembers a leader that has died.
   const NodeId leader = LeaderOf(kMetaGroup);
-  return readiness_.Problem(leader != kNoNode && (Hears(leader) || outages_.SilenceOf(leader) <
-                                                                       OutageWatch::kOutageAfter));
+  return condition_.WhyNotReady(
+      leader != kNoNode &&
+      (Hears(leader) || outages_.SilenceOf(leader) < OutageWatch::kOutageAfter));
 }
 
 void Node::Impl::HandLeadership(ShardId group, NodeId to) {
@@ -551,6 +550,7 @@ bool Node::ready() const { return impl_->ready(); }
 bool Node::shards_serve() const { return impl_->shards_serve(); }
 std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
+v1::NodeFitness Node::fitness() const { return impl_->fitness(); }
 const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
 v1::BackupStatus Node::backup() const { return impl_->backup(); }
 

@@ -86,6 +86,7 @@ class Node {
   v1::BackupStatus backup() const;
   // What this node has checked and found.
   v1::NodeScrub scrub() const;
+  v1::NodeFitness fitness() const;
   // Whether it keeps the cluster version below that of its program.
   bool holds_upgrade() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;

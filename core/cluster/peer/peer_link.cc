@@ -78,6 +78,8 @@ void PeerLink::OnBody(NodeId from, v1::PeerMessage& message) {
                RpcResponse{response.id(), status, std::move(*response.mutable_body())});
   } else if (message.has_presence()) {
     handler_.OnPresence(from, store, message.presence());
+  } else if (message.has_link_probe()) {
+    handler_.OnLinkProbe(from, message.link_probe());
   } else if (message.has_snapshot_piece()) {
     handler_.OnSnapshotPiece(from, std::move(*message.mutable_snapshot_piece()));
   } else if (message.has_snapshot_ack()) {
@@ -120,29 +122,27 @@ std::string PeerLink::Encode(v1::PeerMessage& message) const {
 
 // As many in a message as fit. It takes their bytes.
 void PeerLink::SendRaft(NodeId to, std::vector<std::string>& messages, bool urgent) {
-  for (auto next = messages.begin(); next != messages.end() && !muted_;) {
+  for (auto next = messages.begin(); next != messages.end() && !muted_ && !holds_raft_;) {
     v1::PeerMessage message;
     size_t bytes = 0;
     do {
       bytes += next->size();
       message.add_raft(std::move(*next++));
     } while (next != messages.end() && bytes + next->size() <= env::kNetworkMessageBytesMax / 2);
-    if (urgent) {
-      env_.network.SendUrgent(to, Encode(message));
-    } else {
-      env_.network.Send(to, Encode(message));
-    }
+    Send(to, std::move(message), urgent);
   }
 }
 
-void PeerLink::Send(NodeId to, v1::PeerMessage message) {
-  if (!muted_) env_.network.Send(to, Encode(message));
+void PeerLink::Send(NodeId to, v1::PeerMessage message, bool urgent) {
+  if (muted_) return;
+  urgent ? env_.network.SendUrgent(to, Encode(message)) : env_.network.Send(to, Encode(message));
 }
 
 Completion<CallResult> PeerLink::Call(NodeId to, RpcRequest request, Duration timeout) {
   const uint64_t id = next_call_++;
   PendingCall call;
   call.timer = env_.scheduler.After(timeout, "rpc.timeout", [this, id] {
+    ++calls_timed_out_;
     FinishCall(id, absl::UnavailableError("no answer in time"));
   });
   Completion<CallResult> completion = call.completion;

@@ -72,6 +72,7 @@ class PeerHandler {
   // False: the store is retired, and its message is dropped.
   virtual bool Accepts(NodeId from, StoreId store) { return true; }
   virtual void OnPresence(NodeId from, StoreId store, const v1::Presence& presence) {}
+  virtual void OnLinkProbe(NodeId from, const v1::LinkProbe& probe) {}
   virtual void OnSnapshotPiece(NodeId from, v1::SnapshotPiece piece) = 0;
   virtual void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) = 0;
   // The answer goes to PeerLink::Respond with the request's id.
@@ -99,13 +100,16 @@ class PeerLink {
   // An urgent message may overtake others (env::Network::SendUrgent).
   void QueueRaft(NodeId to, std::string bytes, bool urgent = false);
   void FlushRaft();
+  // Meanwhile, Raft messages are dropped instead of sent.
+  void HoldRaft(bool hold) { holds_raft_ = hold; }
   void Cork() { corked_ = true; }
   void Uncork();
-  void Send(NodeId to, v1::PeerMessage message);
+  void Send(NodeId to, v1::PeerMessage message, bool urgent = false);
 
   // Assigns the request's id.
   Completion<CallResult> Call(NodeId to, RpcRequest request, Duration timeout);
   void Respond(NodeId to, RpcResponse response);
+  uint64_t calls_timed_out() const { return calls_timed_out_; }
 
  private:
   struct PendingCall {
@@ -128,9 +132,11 @@ class PeerLink {
   bool raft_queued_ = false;
   bool corked_ = false;
   bool muted_ = false;
+  bool holds_raft_ = false;
   Instant transfers_paid_until_;
   LookupMap<uint64_t, PendingCall> calls_;
   uint64_t next_call_;
+  uint64_t calls_timed_out_ = 0;
 };
 
 }  // namespace graphdb::cluster

@@ -237,6 +237,13 @@ absl::Status GroupHost::TransferLeader(ReplicaId target) {
   return status;
 }
 
+void GroupHost::StepDown() {
+  if (!running() || pumping_) return;
+  raft_->Tick(env_.clock.Monotonic());
+  raft_->StepDown();
+  Pump();
+}
+
 bool GroupHost::Campaign() {
   if (!running() || pumping_) return false;
   raft_->Tick(env_.clock.Monotonic());
@@ -352,10 +359,12 @@ bool GroupHost::GathersEntries() {
 void GroupHost::NoticeRole() {
   if (led_ && (!raft_->is_leader() || raft_->term() != led_term_)) {
     led_ = false;
+    if (!hands_over_) ++leaderships_lost_;
     senders_.clear();
     if (announced_) machine_->LostLeadership(led_term_);
     announced_ = deposed_ = false;
   }
+  hands_over_ = raft_->transferring();
   if (announced_ && !may_serve_) {
     announced_ = false;
     deposed_ = true;

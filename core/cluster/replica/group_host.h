@@ -97,6 +97,7 @@ class GroupHost {
   std::optional<LogIndex> ReadIndexWith(const raft::Witness& witness);
   absl::Status ProposeConfig(const raft::Config& target);
   absl::Status TransferLeader(ReplicaId target);
+  void StepDown();
   // Begins an election now. False if the replica may not.
   bool Campaign();
   // As raft::Group::ForceAlone.
@@ -133,6 +134,8 @@ class GroupHost {
   const raft::Group* raft() const { return raft_.get(); }
   raft::Group* raft() { return raft_.get(); }
   bool is_leader() const { return raft_ != nullptr && raft_->is_leader(); }
+  // How often it has ceased to lead without handing over.
+  uint64_t leaderships_lost() const { return leaderships_lost_; }
   // kNoNode where unknown.
   NodeId leader_node() const;
   const AppliedRecord& applied() const { return applied_; }
@@ -214,6 +217,8 @@ class GroupHost {
   Instant no_snapshots_before_;
   mutable absl::Status contradiction_;
   Term led_term_;
+  bool hands_over_ = false;  // as of the last step in which it led
+  uint64_t leaderships_lost_ = 0;
   FlatMap<ReplicaId, NodeId> routes_;  // whom we heard from, beside the config
   Fifo<raft::ReadState> reads_;        // given, not applied so far yet; as commit, they rise
 

@@ -216,6 +216,11 @@ void GroupTable::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   if (verdict == SnapshotTurns::Verdict::kTake) host->OnSnapshotPiece(from, piece, compresses);
 }
 
+void GroupTable::OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack) {
+  GroupHost* const host = Find(ShardId(static_cast<uint16_t>(ack.group())));
+  if (host != nullptr) host->OnSnapshotAck(from, ack);
+}
+
 void GroupTable::Serve(ShardId group, const std::string& body, const raft::Witness& witness,
                        absl::AnyInvocable<void(RpcResponse)> reply) {
   auto finish = [reply = std::move(reply)](const auto& answer) mutable {

@@ -55,6 +55,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   }
   void OnRaftMessage(NodeId from, absl::string_view bytes);
   void OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece);
+  void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack);
   void OnEngineDurable(ShardId group, LogIndex through);
   // Answers NOT_LEADER if there is no such replica.
   void Serve(ShardId group, const std::string& body, const raft::Witness& witness,

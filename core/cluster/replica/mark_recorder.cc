@@ -1,6 +1,7 @@
 #include "core/cluster/replica/mark_recorder.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -20,6 +21,21 @@ constexpr size_t kUnsavedMarksMax = 60'000;
 void MarkRecorder::BecameLeader() {
   clock_base_ms_ = meta_.past().clock_ms();
   leads_since_ = env_.clock.Monotonic();
+  WatchClocks(/*leads=*/false);
+  std::optional<int64_t> mark_ms;
+  if (const uint64_t blocks = meta_.past().next_block(); blocks > 0) {
+    const auto marks = shard::ReadMarkBlock(env_.kv, blocks - 1);
+    if (marks.ok()) mark_ms = marks->back().unix_ms;
+  }
+  std::optional<Duration> age;
+  if (last_stored_at_.has_value()) age = env_.clock.Monotonic() - *last_stored_at_;
+  steps_.Begin(mark_ms, age);
+}
+
+void MarkRecorder::WatchClocks(bool leads) {
+  if (leads) steps_.Read();
+  const uint64_t before = std::exchange(last_stored_, meta_.past().last_timestamp());
+  if (before != 0 && before != last_stored_) last_stored_at_ = env_.clock.Monotonic();
 }
 
 uint64_t MarkRecorder::ClockMs() const {
@@ -39,9 +55,17 @@ bool MarkRecorder::KeepsVersions() const {
          txn::ShardLeaderOptions().janitor_period * options_.tuning.version_retention_periods;
 }
 
-void MarkRecorder::NoteIssued(Timestamp last) {
+void MarkRecorder::NoteIssued(Timestamp first, Timestamp last) {
   if (!IsWanted() || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
-  const int64_t now_ms = env_.clock.WallUnixMilliseconds();
+  const int64_t now_ms = steps_.Read();
+  std::optional<v1::ClockStep> step = steps_.Take();
+  if (step.has_value() && shard::FeaturesOf(meta_).clock_steps &&
+      !GRAPHDB_MUTANT("rule-B5.records-steps")) {
+    step->set_timestamp(first.value());
+    if (unsaved_steps_.size() == shard::kClockStepsMax)
+      unsaved_steps_.erase(unsaved_steps_.begin());
+    unsaved_steps_.push_back(*std::move(step));
+  }
   if (!unsaved_.empty() &&
       (unsaved_.back().unix_ms == now_ms || GRAPHDB_MUTANT("rule-B5.marks-each-millisecond"))) {
     unsaved_.pop_back();
@@ -58,9 +82,13 @@ void MarkRecorder::ForgetStored() {
   };
   unsaved_.erase(unsaved_.begin(),
                  std::partition_point(unsaved_.begin(), unsaved_.end(), is_stored));
+  std::erase_if(unsaved_steps_, [this](const v1::ClockStep& step) {
+    return step.timestamp() <= meta_.past().last_timestamp();
+  });
 }
 
 std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
+  WatchClocks(leads);
   ForgetStored();
   // Otherwise the shards would keep their versions for good after the retention was set to 0.
   const bool frees_versions = leads && meta_.past().keeps_versions() && !KeepsVersions();
@@ -87,9 +115,27 @@ v1::MetaRequest MarkRecorder::TakeRequest(bool leads) {
   v1::AddMarks& add = *request.mutable_add_marks();
   add.mutable_block()->set_clock_ms(ClockMs());
   *add.mutable_block()->mutable_marks() = shard::PackMarks(unsaved_);
+  add.mutable_steps()->Assign(unsaved_steps_.begin(), unsaved_steps_.end());
   add.set_retention_ms(static_cast<uint64_t>(options_.history.retention.milliseconds()));
   add.set_keeps_versions(KeepsVersions());
   return request;
+}
+
+absl::StatusOr<std::vector<shard::TimeMark>> MarkRecorder::FindTime(int64_t unix_ms) const {
+  v1::PastState past = meta_.past();
+  for (const v1::ClockStep& step : unsaved_steps_) {
+    GRAPHDB_RETURN_IF_ERROR(shard::AppendStep(env_.kv, step, &past));
+  }
+  const std::vector<v1::ClockStep> steps(past.steps().begin(), past.steps().end());
+  std::vector<shard::TimeMark> marks;
+  for (const shard::SteadyPeriod& period : shard::PeriodsOfTime(steps, unix_ms)) {
+    std::optional<shard::TimeMark> mark = shard::LastMarkBefore(unsaved_, unix_ms, period);
+    if (!mark.has_value()) {
+      GRAPHDB_ASSIGN_OR_RETURN(mark, shard::StoredMarkBefore(env_.kv, past, unix_ms, period));
+    }
+    if (mark.has_value() && (marks.empty() || marks.back() != *mark)) marks.push_back(*mark);
+  }
+  return marks;
 }
 
 absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) {
@@ -97,12 +143,7 @@ absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) 
   const v1::PastState& past = meta_.past();
   std::vector<shard::TimeMark> marks;
   if (request.has_before_unix_ms()) {
-    std::optional<shard::TimeMark> mark = shard::LastMarkBefore(unsaved_, request.before_unix_ms());
-    if (!mark.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(mark,
-                               shard::StoredMarkBefore(env_.kv, past, request.before_unix_ms()));
-    }
-    if (mark.has_value()) marks.push_back(*mark);
+    GRAPHDB_ASSIGN_OR_RETURN(marks, FindTime(request.before_unix_ms()));
   } else if (request.has_from_timestamp()) {
     const Timestamp from(request.from_timestamp());
     if (from.value() <= past.last_timestamp()) {

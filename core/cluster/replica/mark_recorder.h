@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/cluster/api/node_options.h"
+#include "core/cluster/replica/step_detector.h"
 #include "core/env/env.h"
 #include "core/shard/time_marks.h"
 #include "proto/shard.pb.h"
@@ -25,7 +26,7 @@ class MarkRecorder {
       : options_(options), env_(env), meta_(meta) {}
 
   void BecameLeader();
-  void NoteIssued(Timestamp last);
+  void NoteIssued(Timestamp first, Timestamp last);
   // The request that stores the unsaved marks, if one is due. A former leader sends it, too.
   std::optional<v1::MetaRequest> TakeDueRequest(bool leads);
   // The same for a leader that cannot wait. Unset if there is nothing to store.
@@ -41,11 +42,18 @@ class MarkRecorder {
   v1::MetaRequest TakeRequest(bool leads);
   uint64_t ClockMs() const;
   void ForgetStored();
+  void WatchClocks(bool leads);
+  // One mark for each occurrence of the time.
+  absl::StatusOr<std::vector<shard::TimeMark>> FindTime(int64_t unix_ms) const;
 
   const NodeOptions& options_;
   env::Env& env_;
   const v1::MetaStateView& meta_;
   std::vector<shard::TimeMark> unsaved_;
+  std::vector<v1::ClockStep> unsaved_steps_;
+  StepDetector steps_{env_.clock};
+  uint64_t last_stored_ = 0;  // PastState.last_timestamp, and when this node saw it change
+  std::optional<Instant> last_stored_at_;
   // PastState.clock_ms when this node became the leader.
   uint64_t clock_base_ms_ = 0;
   Instant leads_since_;

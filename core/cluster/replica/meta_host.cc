@@ -238,7 +238,7 @@ void MetaHost::Carry(shard::meta_effect::Reply&& effect) {
   replies_.Erase(effect.id);
   if (effect.response.has_timestamps()) {
     const v1::NumberBlock& block = effect.response.timestamps();
-    marks_.NoteIssued(Timestamp(block.first() + block.count() - 1));
+    marks_.NoteIssued(Timestamp(block.first()), Timestamp(block.first() + block.count() - 1));
     effect.response.mutable_timestamps()->set_id_floor(view_.id_floor());
     effect.response.mutable_timestamps()->set_schema_revision(view_.schema().revision());
     effect.response.mutable_timestamps()->set_cluster_version(view_.cluster_version());

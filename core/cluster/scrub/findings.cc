@@ -113,15 +113,17 @@ bool IsDisputed(const v1::ReplicaCheck& check, const v1::MetaStateView& meta) {
   return !check.disputed_stores().empty() && absl::c_all_of(check.disputed_stores(), is_member);
 }
 
+std::string DamageSummary(const v1::Damage& damage) {
+  if (!damage.files().empty()) return damage.files();
+  const auto name = [](std::string* out, uint32_t group) { *out += NameOfGroup(group); };
+  return absl::StrCat("it differs from the other replicas of ",
+                      absl::StrJoin(damage.groups(), ", ", name));
+}
+
 std::string DamageText(const std::string& node, const v1::Damage& damage) {
   if (!IsDamaged(damage)) return "";
-  const auto name = [](std::string* out, uint32_t group) { *out += NameOfGroup(group); };
-  const std::string what = damage.files().empty()
-                               ? absl::StrCat("it differs from the other replicas of ",
-                                              absl::StrJoin(damage.groups(), ", ", name))
-                               : damage.files();
-  return absl::StrCat("its data is damaged (", what, "); run `graphdb-cli node rebuild ", node,
-                      "`");
+  return absl::StrCat("its data is damaged (", DamageSummary(damage),
+                      "); run `graphdb-cli node rebuild ", node, "`");
 }
 
 std::string DisputeText(const v1::ReplicaCheck& check) {

@@ -22,6 +22,8 @@ bool Affects(const v1::Damage& damage, ShardId group);
 // A dispute ends when one of its stores has been given up.
 bool IsDisputed(const v1::ReplicaCheck& check, const v1::MetaStateView& meta);
 
+// What is damaged, without advice.
+std::string DamageSummary(const v1::Damage& damage);
 // Both describe a node. The first is empty if nothing is damaged.
 std::string DamageText(const std::string& node, const v1::Damage& damage);
 std::string DisputeText(const v1::ReplicaCheck& check);

@@ -382,6 +382,9 @@ v1::NodeScrub Scrubber::Describe() const {
   out.set_finding(Finding());
   *out.mutable_record() = record_;
   out.set_period_ms(static_cast<uint64_t>(options_.period.milliseconds()));
+  for (const v1::Member& member : groups_.meta().topology().members()) {
+    if (member.name() == out.name()) out.set_repaired(member.has_repaired());
+  }
   int64_t checked = record_.files().ended_unix_ms();
   groups_.VisitHosts([&](const GroupHost& host) {
     if (!host.running() || host.installs_snapshot() || host.applied().index == LogIndex(0)) return;

@@ -113,7 +113,8 @@ std::vector<NodeId> Router::Helpers(NodeId leader) const {
   helpers.reserve(options_.peers.size());
   for (uint32_t i = 0; i < options_.peers.size(); ++i) {
     const NodeId node(i);
-    if (node != options_.self && node != leader && host_.Hears(node)) helpers.push_back(node);
+    if (node == options_.self || node == leader || host_.HasFaultyLink(node)) continue;
+    if (host_.Hears(node)) helpers.push_back(node);
   }
   return helpers;
 }
@@ -251,6 +252,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     const bool forgotten = GRAPHDB_BUGGIFY("cluster.leader_forgotten");
     const NodeId leader = forgotten ? kNoNode : host_.LeaderOf(group);
     const bool here = leader == options_.self;
+    if (host_.HasFaultyLink(leader)) detours_.Note(leader, kNoNode, /*answered=*/false);
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
     const bool patient = IsAlive(leader) && helper == kNoNode && patience == Patience::kAtOnce;
     const Instant begun = Now();

@@ -53,6 +53,8 @@ class RouterHost {
   virtual const v1::MetaStateView* KnownMeta() const { return nullptr; }
   // Whether something came from that node just now.
   virtual bool Hears(NodeId node) const = 0;
+  // Whether the link to that node loses messages, although the node is heard.
+  virtual bool HasFaultyLink(NodeId node) const { return false; }
   virtual bool holds_version() const { return false; }
 };
 
@@ -86,6 +88,7 @@ class Router final : public txn::ShardClient {
   uint64_t users_revision() const { return users_revision_; }
   // Whether a message of the node has arrived lately.
   bool Hears(NodeId node) const { return host_.Hears(node); }
+  bool HasFaultyLink(NodeId node) const { return host_.HasFaultyLink(node); }
   const v1::MetaStateView* KnownMeta() const { return host_.KnownMeta(); }
   Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override;
   absl::StatusOr<std::string> RunProgram(absl::string_view program,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/escape.h"
+#include "core/cluster/api/health_text.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/health.h"
 #include "prod/cli/invocation.h"
@@ -101,6 +102,9 @@ std::vector<std::string> Remarks(const v1::ClusterStatus& status) {
   std::vector<std::string> lines = HealthLines(status.health());
   for (const v1::NodeStatus& node : status.nodes()) {
     if (!node.note().empty()) lines.push_back(absl::StrCat(node.name(), ": ", node.note()));
+    if (const int64_t offset_ms = node.fitness().clock_offset_ms(); offset_ms != 0) {
+      lines.push_back(absl::StrCat(node.name(), ": ", cluster::ClockOffsetText(offset_ms)));
+    }
   }
   const v1::ReadOnlyState& fence = status.read_only();
   if (fence.shards_read_only() > 0 && fence.shards_read_only() < fence.num_shards()) {
@@ -252,6 +256,8 @@ Json StatusJson(const v1::ClusterStatus& status) {
     line["store_id"] = absl::StrFormat("%016x", node.store_id());
     line["groups_voting"] = node.groups_voting();
     line["note"] = node.note();
+    line["unfit"] = cluster::FaultName(node.fitness().fault());
+    line["clock_offset_ms"] = node.fitness().clock_offset_ms();
     line["security_warnings"] = List(node.security_warnings());
     line["zone"] = node.zone();
     line["holds_version"] = node.holds_version();

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/escape.h"
 #include "core/base/ids.h"
+#include "core/cluster/api/scrub_verdict.h"
 #include "nlohmann/json.hpp"
 #include "prod/cli/commands/membership.h"
 #include "prod/cli/invocation.h"
@@ -21,7 +22,13 @@
 namespace graphdb::cli {
 namespace {
 
+using cluster::HasFindings;
+using cluster::IsCompleteScrub;
+using cluster::ScrubVerdict;
+
 constexpr auto kPollScrubEvery = std::chrono::milliseconds(200);
+
+enum class Action : uint8_t { kStatus, kStart, kStartAndWait, kAcknowledge };
 
 struct ScrubFlags {
   std::string name;
@@ -38,21 +45,6 @@ nlohmann::ordered_json CheckedJson(int64_t unix_ms) {
 
 std::string CheckedGroup(uint32_t group) {
   return group == kMetaGroup.value() ? "meta" : absl::StrCat(group);
-}
-
-bool HasFindings(const v1::ScrubReport& report) {
-  return absl::c_any_of(report.nodes(), [](const auto& node) { return !node.finding().empty(); });
-}
-
-bool IsCompleteScrub(const v1::ScrubReport& report) {
-  uint64_t request = 0;
-  for (const v1::NodeScrub& node : report.nodes()) {
-    if (!node.error().empty() || !node.record().files().error().empty()) return false;
-    request = std::max(request, node.record().request());
-  }
-  return absl::c_all_of(report.groups(), [request](const v1::ReplicaCheck& check) {
-    return check.ended_unix_ms() != 0 && check.missing().empty() && check.request() >= request;
-  });
 }
 
 std::string FilesResult(const v1::NodeScrub& node) {
@@ -72,6 +64,13 @@ std::string ScrubText(const v1::ScrubReport& report) {
     absl::StrAppend(&findings, EscapeControl(absl::StrCat(node.name(), ": ", node.finding())),
                     "\n");
   }
+  for (const v1::RepairedDamage& one : report.repaired()) {
+    absl::StrAppend(&findings, EscapeControl(one.node()), ": it was damaged (",
+                    EscapeControl(one.finding()), "), and automatic repair began to rebuild it at ",
+                    CheckedText(one.unix_ms()),
+                    "; check its disk, delete its folders replaced-*, and run `graphdb-cli cluster "
+                    "scrub acknowledge`\n");
+  }
   Table groups({{"Shard", 12}, {"Compared", 20}, {"Equal"}, {"Different"}, {"Not compared"}});
   const auto names = [](const auto& some, const auto& more) {
     std::vector<std::string> all = List(some);
@@ -90,10 +89,11 @@ std::string ScrubText(const v1::ScrubReport& report) {
                       report.running() ? "A scrub is running.\n" : "");
 }
 
-nlohmann::ordered_json ScrubJson(const v1::ScrubReport& report) {
+nlohmann::ordered_json ScrubJson(const v1::ScrubReport& report, bool damage_found) {
   nlohmann::ordered_json out = {{"running", report.running()},
                                 {"complete", IsCompleteScrub(report)},
-                                {"damage_found", HasFindings(report)},
+                                {"damage_found", damage_found},
+                                {"repaired", nlohmann::ordered_json::array()},
                                 {"nodes", nlohmann::ordered_json::array()},
                                 {"shards", nlohmann::ordered_json::array()}};
   for (const v1::NodeScrub& node : report.nodes()) {
@@ -101,6 +101,10 @@ nlohmann::ordered_json ScrubJson(const v1::ScrubReport& report) {
                             {"verified", CheckedJson(node.record().files().ended_unix_ms())},
                             {"files", FilesResult(node)},
                             {"finding", node.finding()}});
+  }
+  for (const v1::RepairedDamage& one : report.repaired()) {
+    out["repaired"].push_back(
+        {{"node", one.node()}, {"finding", one.finding()}, {"at", CheckedJson(one.unix_ms())}});
   }
   for (const v1::ReplicaCheck& check : report.groups()) {
     out["shards"].push_back({{"shard", CheckedGroup(check.group())},
@@ -115,16 +119,22 @@ nlohmann::ordered_json ScrubJson(const v1::ScrubReport& report) {
   return out;
 }
 
-ExitCode RunScrub(Invocation& call, bool start, bool wait) {
+ExitCode RunScrub(Invocation& call, Action action) {
+  const bool wait = action == Action::kStartAndWait;
+  const bool start = wait || action == Action::kStart;
   client::Client* const client = call.Connect();
   if (client == nullptr) return kUsage;
   const Console& console = call.console();
   const auto begun = std::chrono::steady_clock::now();
   v1::AdminRequest request;
   request.mutable_scrub()->set_start(start);
+  request.mutable_scrub()->set_acknowledge(action == Action::kAcknowledge);
   absl::StatusOr<v1::AdminResponse> answer = client->Admin(request);
-  request.mutable_scrub()->set_start(false);
-  while (wait && answer.ok() && answer->scrub().running()) {
+  if (!answer.ok()) return Report(answer.status(), console);
+  const v1::ScrubReport first = answer->scrub();
+  request.mutable_scrub()->Clear();
+  while (wait && answer.ok() &&
+         cluster::JudgeScrub(first, answer->scrub()) == ScrubVerdict::kRunning) {
     const std::optional<int64_t> limit = call.flags().timeout_s;
     if (limit.has_value() &&
         std::chrono::steady_clock::now() - begun >= std::chrono::seconds(*limit)) {
@@ -138,14 +148,16 @@ ExitCode RunScrub(Invocation& call, bool start, bool wait) {
   }
   if (!answer.ok()) return Report(answer.status(), console);
   const v1::ScrubReport& report = answer->scrub();
+  const ScrubVerdict verdict = cluster::JudgeScrub(first, report);
+  const bool damage_found = wait ? verdict == ScrubVerdict::kDamaged : HasFindings(report, 0);
   if (call.json()) {
-    PrintJson(ScrubJson(report), console);
+    PrintJson(ScrubJson(report, damage_found), console);
   } else {
     console.out << ScrubText(report);
   }
   if (start && !wait) return kOk;
-  if (HasFindings(report)) return Fail(kRefused, "damaged data has been found", console);
-  if (!wait || IsCompleteScrub(report)) return kOk;
+  if (damage_found) return Fail(kRefused, "damaged data has been found", console);
+  if (!wait || verdict == ScrubVerdict::kIntact) return kOk;
   return Fail(kUnavailable,
               "some files or replicas could not be checked; start all nodes, and try again",
               console);
@@ -192,12 +204,19 @@ void AddScrubCommands(CommandSet* set) {
                 "damage is found, and 3 if something could not be checked.",
             .examples = {"cluster scrub start", "cluster scrub start --no-wait"},
             .options = {no_wait},
-            .run = [flags](Invocation& call) { return RunScrub(call, true, !flags->no_wait); }});
+            .run = [flags](Invocation& call) {
+              return RunScrub(call, flags->no_wait ? Action::kStart : Action::kStartAndWait);
+            }});
   set->Add({.name = "cluster scrub status",
             .summary = "Show the latest results of the search for damage.",
             .details = "The exit status is 1 if damage has been found.",
             .examples = {"cluster scrub status"},
-            .run = [](Invocation& call) { return RunScrub(call, false, false); }});
+            .run = [](Invocation& call) { return RunScrub(call, Action::kStatus); }});
+  set->Add({.name = "cluster scrub acknowledge",
+            .summary = "Forget the damage that automatic repair has removed.",
+            .details = "Until then, `cluster scrub status` and an alert report it.",
+            .examples = {"cluster scrub acknowledge"},
+            .run = [](Invocation& call) { return RunScrub(call, Action::kAcknowledge); }});
   set->Add({.name = "node rebuild",
             .summary = "Rebuild a node with damaged data from its peers, and wait for that.",
             .details = "The node may be running. It moves its files aside and copies its shards\n"

@@ -101,7 +101,8 @@ void BatchWriter::RunLane(size_t lane, client::Client* client) {
     lock.unlock();
     const uint64_t first_id = batch.request.ops(0).create_node().id();
     const auto begin = std::chrono::steady_clock::now();
-    const absl::Status status = ledger_->Commit(batch.number, std::move(batch.request), client);
+    const absl::Status status =
+        ledger_->Commit(batch.number, std::move(batch.request), ClientOfLedger(client));
     const bool slow = std::chrono::steady_clock::now() - begin > kSlowCommit;
     lock.lock();
     in_flight_[lane] = false;

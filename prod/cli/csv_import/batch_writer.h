@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "prod/cli/csv_import/file_set.h"
-#include "prod/cli/csv_import/ledger.h"
+#include "prod/cli/csv_import/ledger_client.h"
 
 namespace graphdb::cli::csv {
 

@@ -16,7 +16,7 @@
 #include "prod/cli/csv_import/batch_writer.h"
 #include "prod/cli/csv_import/bulk_load.h"
 #include "prod/cli/csv_import/file_set.h"
-#include "prod/cli/csv_import/ledger.h"
+#include "prod/cli/csv_import/ledger_client.h"
 #include "prod/cli/invocation.h"
 #include "prod/rpc/errors.h"
 #include "prod/terminal/plural.h"
@@ -27,7 +27,7 @@ namespace {
 using Phase = csv::ImportState::Phase;
 using terminal::Counted;
 
-constexpr char kAbortCommand[] = "`graphdb-cli import --format=csv --abort`";
+using migrate::kAbortCommand;
 // Progress that goes to a file or a pipe has a line for each tenth, but not for fewer rows.
 constexpr uint64_t kRowsPerProgressLineMin = 20'000;
 
@@ -114,7 +114,7 @@ ExitCode PrintResult(Invocation& call, const csv::Summary& summary, const std::s
 absl::Status CheckOtherImports(const csv::Ledger& ledger, client::Client* client,
                                const Console& console) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<csv::Ledger> others,
-                           csv::Ledger::FindUnfinished(client));
+                           csv::Ledger::FindUnfinished(csv::ClientOfLedger(client)));
   for (const csv::Ledger& other : others) {
     if (other.first_id() == ledger.first_id()) continue;
     const auto shared = absl::c_find_first_of(other.files(), ledger.files());
@@ -128,26 +128,6 @@ absl::Status CheckOtherImports(const csv::Ledger& ledger, client::Client* client
         kAbortCommand));
   }
   return absl::OkStatus();
-}
-
-// Returns the state from which the import continues: kUnfinished or kFinished.
-absl::StatusOr<csv::ImportState> Open(const csv::Ledger& ledger, client::Client* client,
-                                      const Console& console) {
-  GRAPHDB_ASSIGN_OR_RETURN(csv::ImportState state, ledger.Read(client));
-  if (state.phase == Phase::kBeingRemoved) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "an earlier import of these files is partly removed; run ", kAbortCommand, " first"));
-  }
-  if (state.phase == Phase::kFinishedAndChanged) {
-    return absl::FailedPreconditionError(
-        "these files have already been imported, and some of their nodes still exist; pass a new "
-        "--name to load another copy");
-  }
-  if (state.phase != Phase::kNew) return state;
-  GRAPHDB_RETURN_IF_ERROR(CheckOtherImports(ledger, client, console));
-  GRAPHDB_RETURN_IF_ERROR(ledger.Begin(client));
-  state.phase = Phase::kUnfinished;
-  return state;
 }
 
 struct Job {
@@ -203,7 +183,7 @@ absl::Status WriteBatches(const Job& job, const csv::ImportState& state, uint64_
   };
   GRAPHDB_RETURN_IF_ERROR(job.files.Convert(job.ledger.first_id(), wanted, write));
   GRAPHDB_RETURN_IF_ERROR(writer.Flush());
-  return job.ledger.Finish(job.clients.front());
+  return job.ledger.Finish(csv::ClientOfLedger(job.clients.front()));
 }
 
 // Repeating an import is always safe, so an unknown outcome is reported as unavailability.
@@ -225,7 +205,8 @@ absl::StatusOr<uint64_t> WriteAll(const Job& job, csv::ImportState state) {
     const ExitCode code = prod::ExitCodeOfAnswer(status);
     const bool reachable = !absl::StrContains(status.message(), "cannot connect");
     if ((code != kUnavailable && code != kUnknown) || !reachable) return status;
-    const absl::StatusOr<csv::ImportState> now = job.ledger.Read(job.clients.front());
+    const absl::StatusOr<csv::ImportState> now =
+        job.ledger.Read(csv::ClientOfLedger(job.clients.front()));
     if (!now.ok() || now->phase != Phase::kUnfinished || now->committed == state.committed) {
       return status;
     }
@@ -272,7 +253,9 @@ ExitCode LoadInBatches(Invocation& call, Job job) {
     job.clients[lane] = call.Connect({.large_write = true, .number = lane});
     if (job.clients[lane] == nullptr) return kUsage;
   }
-  const absl::StatusOr<csv::ImportState> state = Open(job.ledger, job.clients.front(), job.console);
+  const absl::StatusOr<csv::ImportState> state = job.ledger.Open(
+      csv::ClientOfLedger(job.clients.front()),
+      [&job] { return CheckOtherImports(job.ledger, job.clients.front(), job.console); });
   if (!state.ok()) {
     const ExitCode code = ReportFailure(state.status(), job.console);
     if (code == kUnavailable) {
@@ -366,7 +349,8 @@ ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
       csv::AbortBulkLoad(client, EscapeControl(flags.name));
   if (!sorted.ok()) return ReportFailure(sorted.status(), console);
   if (sorted->has_value()) return print_removed(**sorted);
-  absl::StatusOr<std::vector<csv::Ledger>> found = csv::Ledger::FindUnfinished(client);
+  absl::StatusOr<std::vector<csv::Ledger>> found =
+      csv::Ledger::FindUnfinished(csv::ClientOfLedger(client));
   if (!found.ok()) return Report(found.status(), console);
   std::erase_if(*found, [&flags](const csv::Ledger& ledger) {
     return !flags.name.empty() && ledger.name() != flags.name;
@@ -380,7 +364,7 @@ ExitCode AbortCsvImport(Invocation& call, const CsvImportFlags& flags) {
   }
   if (found->empty()) console.out << "there is no unfinished CSV import\n";
   for (const csv::Ledger& ledger : *found) {
-    const absl::Status removed = ledger.Remove(client);
+    const absl::Status removed = ledger.Remove(csv::ClientOfLedger(client));
     if (!removed.ok()) return ReportFailure(removed, console);
     print_removed(ledger.name());
   }

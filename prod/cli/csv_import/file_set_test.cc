@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "prod/cli/csv_import/ledger.h"
+#include "prod/cli/csv_import/ledger_client.h"
 #include "prod/cli/format_value.h"
 #include "prod/testing/fresh_folder.h"
 

@@ -32,6 +32,28 @@ groups:
           summary: "{{ $labels.instance }} is not ready"
           description: >-
             Its /readyz gives the reason. A replaced node is not ready until it has its replicas.
+      - alert: GraphDBNodeUnfit
+        expr: >-
+          avg_over_time(graphdb_node_unfit[2m]) > 0.25
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is unfit: {{ $labels.reason }}"
+          description: >-
+            Stop no other node. See "Unfit nodes" in docs/operating/monitoring.md.
+      - alert: GraphDBNodeRestarts
+        expr: >-
+          changes(process_start_time_seconds{job=~"graphdb.*"}[30m]) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} keeps restarting; its journal says why"
+      - alert: GraphDBClockDiffers
+        expr: >-
+          graphdb_clock_offset_seconds != 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs by {{ $value }} s from the others"
       - alert: GraphDBGroupWithoutLeader
         expr: >-
           sum by (job, group) (graphdb_raft_leader) == 0
@@ -269,6 +291,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has damaged data; see graphdb-cli cluster scrub status"
+      - alert: GraphDBDamageRepaired
+        expr: >-
+          graphdb_scrub_repaired == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} was damaged, and has been rebuilt automatically"
+          description: >-
+            Check its disk, and run graphdb-cli cluster scrub acknowledge.
       - alert: GraphDBReplicasDisagree
         expr: >-
           max by (job) (graphdb_scrub_disputed_groups) > 0

@@ -151,3 +151,35 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations: {summary: Prometheus finds no node of any cluster, description: *gone}
+  - interval: 1m
+    input_series:
+      - series: graphdb_node_unfit{job="graphdb", instance="a", reason="slow_disk"}
+        values: 0 1+0x9 0+0x9
+      - series: graphdb_node_unfit{job="graphdb", instance="b", reason="slow_disk"}
+        values: 0+0x20
+      # One restart is an upgrade.
+      - series: process_start_time_seconds{job="graphdb", instance="a"}
+        values: 1 2+0x20
+      - series: process_start_time_seconds{job="graphdb", instance="b"}
+        values: 1 2 3 4+0x18
+      - series: graphdb_clock_offset_seconds{job="graphdb", instance="a"}
+        values: 0 -60+0x9
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: GraphDBNodeUnfit
+        exp_alerts:
+          - exp_labels: {job: graphdb, instance: a, reason: slow_disk, severity: warning}
+            exp_annotations:
+              summary: "a is unfit: slow_disk"
+              description: Stop no other node. See "Unfit nodes" in docs/operating/monitoring.md.
+      - {eval_time: 15m, alertname: GraphDBNodeUnfit, exp_alerts: []}
+      - eval_time: 5m
+        alertname: GraphDBNodeRestarts
+        exp_alerts:
+          - exp_labels: {job: graphdb, instance: b, severity: warning}
+            exp_annotations: {summary: b keeps restarting; its journal says why}
+      - eval_time: 5m
+        alertname: GraphDBClockDiffers
+        exp_alerts:
+          - exp_labels: {job: graphdb, instance: a, severity: warning}
+            exp_annotations: {summary: The clock of a differs by -60 s from the others}

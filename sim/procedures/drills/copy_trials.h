@@ -19,5 +19,7 @@ MaybeViolation TryImports(Deployment& machine, Random& rng);
 bool TryRowLoads(Deployment& cluster);
 // Likewise, with one load that yields, and clients that write during it or after its interruption.
 bool TryYieldingLoad(Deployment& cluster);
+// Likewise for an import in batches, with its ledger.
+bool TryBatchedImport(Deployment& cluster);
 
 }  // namespace graphdb::sim

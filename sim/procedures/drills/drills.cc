@@ -36,6 +36,17 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kAbandon, .oracle = "abandon", .run = &DrillAbandon},
     {.drill = Drill::kHealth, .oracle = "health", .run = &DrillHealth},
     {.drill = Drill::kScrub, .oracle = "scrub", .run = &DrillScrub},
+    {.drill = Drill::kSlowDisk, .oracle = "degraded", .run = &DrillSlowDisk},
+    {.drill = Drill::kStalledEngine, .oracle = "degraded", .run = &DrillStalledEngine},
+    {.drill = Drill::kLossyNode, .oracle = "degraded", .run = &DrillLossyNode},
+    {.drill = Drill::kLossyLink, .oracle = "degraded", .run = &DrillLossyLink},
+    {.drill = Drill::kFreezes, .oracle = "degraded", .run = &DrillFreezes},
+    {.drill = Drill::kGray, .oracle = "degraded", .run = &DrillGray},
+    {.drill = Drill::kClockJump, .oracle = "past", .run = &DrillClockJump},
+    {.drill = Drill::kClockRepeat, .oracle = "past", .run = &DrillClockRepeat},
+    {.drill = Drill::kNodeCopy, .oracle = "twin", .run = &DrillNodeCopy},
+    {.drill = Drill::kMovedCopy, .oracle = "twin", .run = &DrillMovedCopy},
+    {.drill = Drill::kTwinCopy, .oracle = "twin", .run = &DrillTwinCopy},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

@@ -35,6 +35,19 @@ void DrillUpgrade(Console& console);
 void DrillAbandon(Console& console);
 void DrillHealth(Console& console);
 void DrillScrub(Console& console);
+void DrillSlowDisk(Console& console);
+void DrillStalledEngine(Console& console);
+void DrillLossyNode(Console& console);
+void DrillLossyLink(Console& console);
+void DrillFreezes(Console& console);
+void DrillGray(Console& console);  // the other gray failures
+void DrillNodeCopy(Console& console);
+// These four require a history, and that no other backup runs.
+void DrillClockJump(Console& console);
+void DrillClockRepeat(Console& console);
+void DrillMovedCopy(Console& console);
+void DrillTwinCopy(Console& console);
+
 void DrillDamage(Console& console);  // clients may read the damage, so the load must have ended
 
 }  // namespace graphdb::sim

@@ -100,6 +100,13 @@ TEST(DrillsTest, ABulkLoadLeavesAllRowsOrNone) {
   }
 }
 
+TEST(DrillsTest, AnImportInBatchesWritesEachRowOnce) {
+  EXPECT_EQ(FirstFailureOfRowLoads("", TryBatchedImport), "");
+  for (const char* mutant : {"rule-M11.ledger-has-label", "rule-M11.batch-commits-once"}) {
+    EXPECT_NE(FirstFailureOfRowLoads(mutant, TryBatchedImport), "") << mutant;
+  }
+}
+
 TEST(DrillsTest, ABulkLoadYieldsToWrites) {
   EXPECT_EQ(FirstFailureOfRowLoads("", TryYieldingLoad), "");
   for (const char* mutant : {"rule-M10.write-removes-load", "rule-M10.load-is-told"}) {

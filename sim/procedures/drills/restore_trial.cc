@@ -287,7 +287,7 @@ bool RestoreTrial::LoadRows() {
   cluster.options.nodes = StreamSeed(seed_, "restore.rows", 0) % 2 == 0 ? 1 : 3;
   std::erase(cluster.options.buggify, "client.seems_gone");  // the trial ends its clients itself
   uint64_t trace_hash = 0;
-  for (const auto trial : {&TryRowLoads, &TryYieldingLoad}) {
+  for (const auto trial : {&TryRowLoads, &TryYieldingLoad, &TryBatchedImport}) {
     runs_ = Runs::kNode;
     if (!trial(machine_.emplace(seed_, std::nullopt, cluster, RunTrace()))) return false;
     trace_hash ^= SoFar().trace_hash;

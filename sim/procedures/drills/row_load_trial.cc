@@ -92,6 +92,7 @@ class RowLoadTrial {
       console_.Insist(CypherCommand("CREATE INDEX FOR ()-[r:LINK]-() ON (r.tag)"));
     if (unique_) OfferDuplicate();
     for (uint64_t left = rng_.Below(3); left > 0 && !finish_sent_; --left) Interrupt();
+    for (uint64_t left = rng_.Below(4); left > 0 && !finish_sent_; --left) FenceALoad();
     if (rng_.Chance(3, 4)) {
       console_.Note("load the rows to their end");
       ExpectOutcome(Load(file_, kUninterrupted), RowOutcome::kLoaded);
@@ -204,6 +205,34 @@ class RowLoadTrial {
     if (rng_.Chance(1, 2)) file_ = other;
   }
 
+  // Once `readonly enable` has answered, the graph stays as it is (rule M2).
+  void FenceALoad() {
+    console_.Note("readonly enable during a load");
+    const auto behind_fence = std::make_shared<std::optional<CallResult>>();
+    const v1::ClientRequest count = CypherCommand("MATCH (n) RETURN count(n)");
+    const Duration lead = Duration::Microseconds(rng_.Between(0, int64_t{100} << rng_.Below(10)));
+    const bool races = rng_.Chance(1, 2);
+    before_finish_ = [&] {
+      writer_.AskThen(AdminCommand("read_only { enable: true }"), {},
+                      [this, count, behind_fence](const CallResult&) {
+                        writer_.AskThen(count, {}, [behind_fence](CallResult result) {
+                          *behind_fence = std::move(result);
+                        });
+                      });
+      console_.RunUntil(races ? lead : Console::kPatience,
+                        [&] { return behind_fence->has_value(); });
+    };
+    // A load that the fence refuses is removed.
+    if (absl::IsFailedPrecondition(Load(file_, kUninterrupted).status)) finish_sent_ = false;
+    if (std::exchange(before_finish_, nullptr) != nullptr) return;
+    if (!console_.RunUntil(Console::kPatience, [&] { return behind_fence->has_value(); })) return;
+    const v1::ClientResponse later = console_.Insist(count);
+    console_.ExpectAnswer(
+        later.rows().SerializeAsString() == (*behind_fence)->response.rows().SerializeAsString(),
+        "rows have appeared in a read-only database", **behind_fence);
+    console_.Insist(AdminCommand("read_only { enable: false }"));
+  }
+
   // Returns whether it has removed a load.
   bool Abort() {
     console_.Note("import --abort");
@@ -234,6 +263,7 @@ class RowLoadTrial {
 
   absl::StatusOr<v1::AdminResponse> Call(const v1::AdminRequest& request) {
     finish_sent_ = finish_sent_ || request.import().has_finish();
+    if (request.import().has_finish() && before_finish_) std::exchange(before_finish_, nullptr)();
     if (calls_before_writes_.has_value() && (*calls_before_writes_)-- == 0) StartWrites();
     if (calls_left_-- == 0) {
       console_.Abandon(AdminCommand(request));
@@ -301,6 +331,7 @@ class RowLoadTrial {
   RowFile file_ = RowFile::Draw(rng_);
   uint64_t calls_left_ = kUninterrupted;
   bool finish_sent_ = false;  // the rows may be visible from then on
+  std::function<void()> before_finish_;
   bool yields_ = false;
   bool aborted_ = false;
   std::optional<uint64_t> calls_before_writes_;  // unset unless writes are still to begin

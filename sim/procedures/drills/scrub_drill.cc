@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
+#include "core/cluster/api/scrub_verdict.h"
 #include "core/graph/codec.h"
 #include "core/shard/cluster_version.h"
 #include "core/storage/element_keys.h"
@@ -300,6 +301,7 @@ class DamageDrill {
     world_.SetReshaping(true);
     console_.Note("rebuild " + NodeName(victim));
     const bool automatic = console_.rng().Chance(1, 2);
+    const v1::ScrubReport first = console_.Insist(AdminCommand("scrub {}")).admin().scrub();
     if (automatic) SetAutomaticRepair(true);
     console_.Eventually([&]() -> MaybeViolation {
       if (!world_.Corrupted(victim)) return std::nullopt;
@@ -311,12 +313,24 @@ class DamageDrill {
     writes_.WriteDurably(1);
     AwaitWhole(console_);
     if (automatic) SetAutomaticRepair(false);
+    if (automatic) ExpectRepairedUntilAcknowledged(first);
     console_.Expect(StoreOf(victim) != store, NodeName(victim) + " has kept its identity");
     for (const NodeId node : console_.nodes()) ExpectIntact(node);
     ExpectAllEqual(console_);
     ExpectIntactAnswers();
     writes_.Check(victim);
     GRAPHDB_COVER("drill.damage_healed");
+  }
+
+  // An operator whose command had begun with the report `first` must still learn of the damage.
+  void ExpectRepairedUntilAcknowledged(const v1::ScrubReport& first) {
+    if (!shard::Features{world_.options().version}.repair_records) return;
+    v1::ScrubReport report = console_.Insist(AdminCommand("scrub {}")).admin().scrub();
+    report.set_running(false);
+    console_.Expect(cluster::JudgeScrub(first, report) == cluster::ScrubVerdict::kDamaged,
+                    "automatic repair has hidden the damage: " + report.ShortDebugString());
+    report = console_.Insist(AdminCommand("scrub { acknowledge: true }")).admin().scrub();
+    console_.Expect(report.repaired().empty(), "an acknowledged finding is still reported");
   }
 
   // Of the two running nodes, only the victim can be elected, and the other needs a snapshot.

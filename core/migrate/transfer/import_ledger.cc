@@ -1,20 +1,19 @@
-#include "prod/cli/csv_import/ledger.h"
+#include "core/migrate/transfer/import_ledger.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/escape.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "prod/rpc/errors.h"
+#include "core/storage/slots.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::migrate {
 namespace {
 
-// Far above the ids that a cluster counts up, and far below the largest that a client may choose,
-// because a restored database continues above its largest id.
-constexpr uint64_t kFirstIdMin = uint64_t{1} << 40;
-constexpr uint64_t kFirstIdSpread = uint64_t{1} << 46;
+constexpr uint64_t kFirstIdMin = storage::kImportIdsBegin;
+constexpr uint64_t kFirstIdSpread = storage::kImportIdsEnd / 2;
 // A lane's count is also stored negated, because AddInteger can enforce only a minimum.
 constexpr char kCountProperty[] = "batches";
 constexpr char kNegatedCountProperty[] = "minus_batches";
@@ -35,10 +34,11 @@ v1::CreateNode* AddLedgerNode(uint64_t id, v1::BatchRequest* request) {
   return node;
 }
 
-absl::StatusOr<v1::BatchResult> GetNodes(const std::vector<uint64_t>& ids, client::Client* client) {
+absl::StatusOr<v1::BatchResult> GetNodes(const std::vector<uint64_t>& ids,
+                                         const LedgerClient& client) {
   v1::BatchRequest request;
   for (const uint64_t id : ids) request.add_ops()->mutable_get_node()->set_id(id);
-  GRAPHDB_ASSIGN_OR_RETURN(v1::ClientResponse response, client->Batch(std::move(request)));
+  GRAPHDB_ASSIGN_OR_RETURN(v1::ClientResponse response, client.Batch(std::move(request)));
   if (static_cast<size_t>(response.batch().results_size()) != ids.size()) {
     return absl::InternalError("the server did not return one result for each operation");
   }
@@ -46,7 +46,7 @@ absl::StatusOr<v1::BatchResult> GetNodes(const std::vector<uint64_t>& ids, clien
 }
 
 // Deletes those of `count` consecutive nodes that exist.
-absl::Status DeleteNodes(uint64_t first, uint64_t count, client::Client* client) {
+absl::Status DeleteNodes(uint64_t first, uint64_t count, const LedgerClient& client) {
   std::vector<uint64_t> ids(count);
   for (uint64_t& id : ids) id = first++;
   GRAPHDB_ASSIGN_OR_RETURN(const v1::BatchResult found, GetNodes(ids, client));
@@ -57,7 +57,13 @@ absl::Status DeleteNodes(uint64_t first, uint64_t count, client::Client* client)
     node->set_id(result.node().id());
     node->set_detach(true);
   }
-  return request.ops().empty() ? absl::OkStatus() : client->Batch(std::move(request)).status();
+  return request.ops().empty() ? absl::OkStatus() : client.Batch(std::move(request)).status();
+}
+
+// A database of release cfc64e6 or earlier may have given the ledger's ids to clients' nodes.
+bool IsLedgerNode(const v1::ElementResult& result) {
+  if (GRAPHDB_MUTANT("rule-M11.ledger-has-label")) return result.has_node();
+  return std::ranges::find(result.node().labels(), kLedgerLabel) != result.node().labels().end();
 }
 
 uint64_t CountOf(const v1::NodeValue& lane) {
@@ -79,15 +85,14 @@ Ledger::Ledger(const Hash128& fingerprint, uint64_t nodes, std::string name,
   for (std::string& file : files_) file = EscapeControl(file);
 }
 
-absl::StatusOr<std::vector<Ledger>> Ledger::FindUnfinished(client::Client* client) {
+absl::StatusOr<std::vector<Ledger>> Ledger::FindUnfinished(const LedgerClient& client) {
   GRAPHDB_ASSIGN_OR_RETURN(
-      const client::QueryResult result,
-      client->Query(absl::StrCat("MATCH (n:", kLedgerLabel,
-                                 ") WHERE n.first_id + n.nodes = id(n) AND n.first_id >= ",
-                                 kFirstIdMin, " RETURN n.first_id, n.nodes, n.name, n.files"),
-                    {}, true));
+      const std::vector<v1::Row> rows,
+      client.Read(absl::StrCat("MATCH (n:", kLedgerLabel,
+                               ") WHERE n.first_id + n.nodes = id(n) AND n.first_id >= ",
+                               kFirstIdMin, " RETURN n.first_id, n.nodes, n.name, n.files")));
   std::vector<Ledger> found;
-  for (const v1::Row& row : result.rows) {
+  for (const v1::Row& row : rows) {
     if (row.values_size() != 4 || row.values(1).int_value() <= 0) continue;
     Ledger ledger;
     ledger.first_id_ = static_cast<uint64_t>(row.values(0).int_value());
@@ -101,7 +106,7 @@ absl::StatusOr<std::vector<Ledger>> Ledger::FindUnfinished(client::Client* clien
   return found;
 }
 
-absl::StatusOr<ImportState> Ledger::Read(client::Client* client) const {
+absl::StatusOr<ImportState> Ledger::Read(const LedgerClient& client) const {
   using Phase = ImportState::Phase;
   std::vector<uint64_t> ids;
   for (size_t lane = 0; lane < kLanes; ++lane) ids.push_back(lane_id(lane));
@@ -113,8 +118,8 @@ absl::StatusOr<ImportState> Ledger::Read(client::Client* client) const {
   const auto exists = [](const v1::ElementResult& result) { return result.has_node(); };
   const auto head = found.results().begin() + kLanes;
   ImportState state;
-  if (exists(*head)) {
-    const bool open = std::all_of(found.results().begin(), head, exists);
+  if (IsLedgerNode(*head)) {
+    const bool open = std::all_of(found.results().begin(), head, IsLedgerNode);
     state.phase = open ? Phase::kUnfinished : Phase::kBeingRemoved;
     for (size_t lane = 0; lane < kLanes; ++lane) {
       state.committed[lane] = CountOf(found.results(static_cast<int>(lane)).node());
@@ -127,7 +132,35 @@ absl::StatusOr<ImportState> Ledger::Read(client::Client* client) const {
   return state;
 }
 
-absl::Status Ledger::Begin(client::Client* client) const {
+absl::StatusOr<ImportState> Ledger::Open(const LedgerClient& client,
+                                         absl::FunctionRef<absl::Status()> may_begin) const {
+  using Phase = ImportState::Phase;
+  GRAPHDB_ASSIGN_OR_RETURN(ImportState state, Read(client));
+  if (state.phase == Phase::kNew) {
+    GRAPHDB_RETURN_IF_ERROR(may_begin());
+    const absl::Status begun = Begin(client);
+    if (begun.ok()) return ImportState{.phase = Phase::kUnfinished};
+    if (client.ReasonOf(begun) != v1::CONSTRAINT) return begun;
+    // Another command, or the request of one that was killed, may have arrived first.
+    GRAPHDB_ASSIGN_OR_RETURN(state, Read(client));
+  }
+  if (state.phase == Phase::kNew) {
+    return absl::FailedPreconditionError(
+        "other nodes have the ids that this import would use; pass a new --name to get other ids");
+  }
+  if (state.phase == Phase::kBeingRemoved) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "an earlier import of these files is partly removed; run ", kAbortCommand, " first"));
+  }
+  if (state.phase == Phase::kFinishedAndChanged) {
+    return absl::FailedPreconditionError(
+        "these files have already been imported, and some of their nodes still exist; pass a new "
+        "--name to load another copy");
+  }
+  return state;
+}
+
+absl::Status Ledger::Begin(const LedgerClient& client) const {
   v1::BatchRequest request;
   v1::MapValue* const head = AddLedgerNode(head_id(), &request)->mutable_properties();
   v1::ListValue* const files = AddEntry("files", head)->mutable_list_value();
@@ -136,25 +169,27 @@ absl::Status Ledger::Begin(client::Client* client) const {
   AddEntry("name", head)->set_string_value(name_);
   AddEntry("nodes", head)->set_int_value(static_cast<int64_t>(nodes_));
   for (size_t lane = 0; lane < kLanes; ++lane) AddLedgerNode(lane_id(lane), &request);
-  absl::Status status = client->Batch(std::move(request)).status();
-  // The request of a process that was killed may have arrived first.
-  if (prod::ToErrorInfo(status).reason() != v1::CONSTRAINT) return status;
-  GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
-  return state.phase == ImportState::Phase::kUnfinished ? absl::OkStatus() : status;
+  // This fails if another command has completed the import meanwhile.
+  if (!GRAPHDB_MUTANT("rule-M11.begins-without-rows")) {
+    AddLedgerNode(first_id_, &request);
+    request.add_ops()->mutable_delete_node()->set_id(first_id_);
+  }
+  return client.Batch(std::move(request)).status();
 }
 
 absl::Status Ledger::Commit(uint64_t batch, v1::BatchRequest request,
-                            client::Client* client) const {
+                            const LedgerClient& client) const {
   request.set_omit_created(true);
   for (const int64_t sign : {1, -1}) {
     v1::AddInteger* const count = request.add_ops()->mutable_add_integer();
     count->set_id(lane_id(batch % kLanes));
     count->set_property(sign > 0 ? kCountProperty : kNegatedCountProperty);
     count->set_delta(sign);
+    if (sign < 0 && GRAPHDB_MUTANT("rule-M11.batch-commits-once")) continue;
     count->set_minimum(sign * (static_cast<int64_t>(batch / kLanes) + 1));
   }
-  absl::Status status = client->Batch(std::move(request)).status();
-  const v1::ErrorReason reason = prod::ToErrorInfo(status).reason();
+  absl::Status status = client.Batch(std::move(request)).status();
+  const v1::ErrorReason reason = client.ReasonOf(status);
   if (reason != v1::CONSTRAINT && reason != v1::NO_SUCH_ELEMENT) return status;
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
   if (state.phase == ImportState::Phase::kFinished || state.Has(batch)) return absl::OkStatus();
@@ -162,21 +197,21 @@ absl::Status Ledger::Commit(uint64_t batch, v1::BatchRequest request,
   return absl::CancelledError("another command has removed this import");
 }
 
-absl::Status Ledger::Finish(client::Client* client) const {
+absl::Status Ledger::Finish(const LedgerClient& client) const {
   v1::BatchRequest request;
   for (uint64_t id = head_id(); id <= lane_id(kLanes - 1); ++id) {
     v1::DeleteNode* const node = request.add_ops()->mutable_delete_node();
     node->set_id(id);
     node->set_detach(true);
   }
-  absl::Status status = client->Batch(std::move(request)).status();
-  if (prod::ToErrorInfo(status).reason() != v1::NO_SUCH_ELEMENT) return status;
+  absl::Status status = client.Batch(std::move(request)).status();
+  if (client.ReasonOf(status) != v1::NO_SUCH_ELEMENT) return status;
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
   if (state.phase == ImportState::Phase::kFinished) return absl::OkStatus();
   return absl::CancelledError("another command has removed this import");
 }
 
-absl::Status Ledger::Remove(client::Client* client) const {
+absl::Status Ledger::Remove(const LedgerClient& client) const {
   GRAPHDB_RETURN_IF_ERROR(DeleteNodes(lane_id(0), kLanes, client));
   GRAPHDB_ASSIGN_OR_RETURN(const ImportState state, Read(client));
   if (state.phase != ImportState::Phase::kBeingRemoved) {
@@ -186,7 +221,7 @@ absl::Status Ledger::Remove(client::Client* client) const {
   for (uint64_t done = 0; done < nodes_;) {
     const uint64_t count = std::min(step, nodes_ - done);
     const absl::Status status = DeleteNodes(first_id_ + done, count, client);
-    if (prod::ToErrorInfo(status).reason() == v1::LIMIT && count > 1) {
+    if (client.ReasonOf(status) == v1::LIMIT && count > 1) {
       step = count / 2;
       continue;
     }
@@ -197,4 +232,4 @@ absl::Status Ledger::Remove(client::Client* client) const {
   return DeleteNodes(head_id(), 1, client);
 }
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::migrate

@@ -18,13 +18,15 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/base/hash128.h"
-#include "prod/client/client.h"
+#include "proto/client.pb.h"
 
-namespace graphdb::cli::csv {
+namespace graphdb::migrate {
 
 inline constexpr char kLedgerLabel[] = "GraphDBImport";
+inline constexpr char kAbortCommand[] = "`graphdb-cli import --format=csv --abort`";
 inline constexpr size_t kLanes = 4;
 
 struct ImportState {
@@ -42,28 +44,42 @@ struct ImportState {
   bool Has(uint64_t batch) const { return batch / kLanes < committed[batch % kLanes]; }
 };
 
+// How a ledger reaches the database. Each call returns once its request is settled or given up.
+class LedgerClient {
+ public:
+  virtual ~LedgerClient() = default;
+  virtual absl::StatusOr<v1::ClientResponse> Batch(v1::BatchRequest request) const = 0;
+  virtual absl::StatusOr<std::vector<v1::Row>> Read(const std::string& query) const = 0;
+  // Of the status that the last call has returned.
+  virtual v1::ErrorReason ReasonOf(const absl::Status& status) const = 0;
+};
+
 class Ledger {
  public:
   // `files` are the names of the files without their folders.
   Ledger(const Hash128& fingerprint, uint64_t nodes, std::string name,
          std::vector<std::string> files);
-  static absl::StatusOr<std::vector<Ledger>> FindUnfinished(client::Client* client);
+  static absl::StatusOr<std::vector<Ledger>> FindUnfinished(const LedgerClient& client);
 
   uint64_t first_id() const { return first_id_; }
   uint64_t nodes() const { return nodes_; }
   const std::string& name() const { return name_; }
   const std::vector<std::string>& files() const { return files_; }
 
-  absl::StatusOr<ImportState> Read(client::Client* client) const;
-  absl::Status Begin(client::Client* client) const;
+  absl::StatusOr<ImportState> Read(const LedgerClient& client) const;
+  // Returns the state from which the import continues: kUnfinished or kFinished. A new import
+  // begins only if `may_begin` agrees.
+  absl::StatusOr<ImportState> Open(const LedgerClient& client,
+                                   absl::FunctionRef<absl::Status()> may_begin) const;
   // Succeeds if the batch has been committed, by this call or by another process.
-  absl::Status Commit(uint64_t batch, v1::BatchRequest request, client::Client* client) const;
-  absl::Status Finish(client::Client* client) const;
+  absl::Status Commit(uint64_t batch, v1::BatchRequest request, const LedgerClient& client) const;
+  absl::Status Finish(const LedgerClient& client) const;
   // Deletes the import's nodes with their relationships, and then the ledger. It can be repeated.
-  absl::Status Remove(client::Client* client) const;
+  absl::Status Remove(const LedgerClient& client) const;
 
  private:
   Ledger() = default;
+  absl::Status Begin(const LedgerClient& client) const;
   uint64_t head_id() const { return first_id_ + nodes_; }
   uint64_t lane_id(size_t lane) const { return head_id() + 1 + lane; }
 
@@ -73,4 +89,4 @@ class Ledger {
   std::vector<std::string> files_;
 };
 
-}  // namespace graphdb::cli::csv
+}  // namespace graphdb::migrate
