@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -46,6 +48,29 @@ bool HasOwnAddress(const Context& context, const Addresses& addresses) {
 
 std::string NameOfClaim(const v1::MetaStateView& meta) {
   return ClaimName(control::HistoryOf(meta).id, meta.backup().token());
+}
+
+std::string NameOfCheckpoint(const v1::MetaStateView& meta, uint64_t number) {
+  return absl::StrCat(NameOfClaim(meta), "-", absl::Dec(number, absl::kZeroPad20));
+}
+
+// Raises the claim's count if the target records a later checkpoint than `meta`. Without the right
+// to list, only the writer of the claim is compared.
+Task<absl::Status> FindLaterCheckpoint(StoreRef store, v1::MetaStateView meta,
+                                       v1::BackupClaim* claim) {
+  auto list = store->List(NameOfCheckpoint(meta, meta.backup().checkpoints()));
+  const absl::StatusOr<env::ObjectPage> page = co_await list;
+  if (absl::IsUnavailable(page.status())) co_return page.status();
+  if (!page.ok()) co_return absl::OkStatus();
+  for (const auto& object : page->objects) {
+    absl::string_view name = object.name;
+    uint64_t number = 0;
+    if (!absl::ConsumePrefix(&name, NameOfClaim(meta) + "-") || !absl::SimpleAtoi(name, &number)) {
+      break;
+    }
+    claim->set_checkpoints(std::max(claim->checkpoints(), number));
+  }
+  co_return absl::OkStatus();
 }
 
 // A damaged claim counts as none, and is replaced.
@@ -90,11 +115,14 @@ bool IsClaimedElsewhere(const Context& context, const v1::BackupClaim& claim) {
 }
 
 Task<absl::StatusOr<v1::BackupClaim>> CheckClaim(const Context& context, v1::MetaStateView meta,
-                                                 StoreRef store) {
+                                                 StoreRef store, uint64_t own_writer) {
   if (meta.backup().displaced()) co_return Displaced(meta.backup());
   if (!shard::FeaturesOf(meta).backup_claims) co_return v1::BackupClaim();
   const std::string name = NameOfClaim(meta);
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::BackupClaim found, co_await ReadClaim(store, name));
+  if (found.writer() != 0 && found.writer() != own_writer) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await FindLaterCheckpoint(store, meta, &found));
+  }
   if (!IsForeign(found, meta.backup()) || GRAPHDB_MUTANT("rule-B12.one-writer")) co_return found;
   // Another leader may have written the claim since `meta` was read.
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await context.MetaState());
@@ -128,7 +156,7 @@ Task<absl::StatusOr<StoreRef>> Claim::Open(v1::MetaStateView meta) {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadMarker(store, token));
   if (!shard::FeaturesOf(meta).backup_claims) co_return store;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::BackupClaim found,
-                              co_await CheckClaim(context_, meta, store));
+                              co_await CheckClaim(context_, meta, store, writer_));
   GRAPHDB_CO_RETURN_IF_ERROR(AwaitFormerHolder(meta.backup(), found));
   found_ = found;
   const Edit enlist = [&](const v1::MetaStateView&, v1::BackupState* state) {
@@ -142,11 +170,21 @@ Task<absl::StatusOr<StoreRef>> Claim::Open(v1::MetaStateView meta) {
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context_, meta, enlist));
-  if (found.writer() != writer_) co_await Renew(store, std::move(meta));
+  if (found.writer() != writer_) co_await Write(store, std::move(meta));
   co_return store;
 }
 
 Task<void> Claim::Renew(StoreRef store, v1::MetaStateView meta) {
+  const uint64_t number = meta.backup().checkpoints();
+  if (number == 0) co_return;
+  auto put = store->Put(NameOfCheckpoint(meta, number), EncodeObject(""));
+  const absl::Status stored = co_await put;
+  if (!stored.ok() || number == 1) co_return;
+  auto removed = store->Remove(NameOfCheckpoint(meta, number - 1));
+  (void)co_await removed;
+}
+
+Task<void> Claim::Write(StoreRef store, v1::MetaStateView meta) {
   if (!absl::c_linear_search(meta.backup().writers(), writer_)) co_return;
   v1::BackupClaim claim;
   claim.set_writer(writer_);

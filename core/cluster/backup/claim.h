@@ -27,11 +27,13 @@ class Claim {
 
   // Opens the target of the backup for changes.
   Task<absl::StatusOr<StoreRef>> Open(v1::MetaStateView meta);
-  // Called after each checkpoint. If the claim cannot be written, the backup goes on without it.
-  Task<void> Renew(StoreRef store, v1::MetaStateView meta);
+  // Records a checkpoint under a name of its own, because some stores limit the writes to one name.
+  // If that fails, the backup goes on without it.
+  static Task<void> Renew(StoreRef store, v1::MetaStateView meta);
   uint64_t writer() const { return writer_; }
 
  private:
+  Task<void> Write(StoreRef store, v1::MetaStateView meta);
   absl::Status AwaitFormerHolder(const v1::BackupState& state, const v1::BackupClaim& found);
 
   const control::Context& context_;
@@ -44,6 +46,7 @@ class Claim {
 bool IsClaimedElsewhere(const control::Context& context, const v1::BackupClaim& claim);
 // Returns the claim in the target, or an empty one. It fails if this database is displaced.
 Task<absl::StatusOr<v1::BackupClaim>> CheckClaim(const control::Context& context,
-                                                 v1::MetaStateView meta, StoreRef store);
+                                                 v1::MetaStateView meta, StoreRef store,
+                                                 uint64_t own_writer = 0);
 
 }  // namespace graphdb::cluster::backup

@@ -116,7 +116,7 @@ Task<absl::Status> ShipPiece(const Context& context, v1::MetaStateView meta, Sto
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, checkpoint));
-  co_await progress->claim.Renew(store, meta);
+  co_await Claim::Renew(store, meta);
   if (log.budget_used_percent < kAdvanceAtBudgetPercent &&
       StreamSeed(piece.to.value(), "backup.advance", 0) % kPiecesPerAdvance() != 0) {
     co_return absl::OkStatus();
