@@ -10,6 +10,8 @@ namespace {
 
 constexpr Duration kBlamedFor = Duration::Seconds(15);  // after the end of the cause
 constexpr Duration kNoticedWithin = Duration::Seconds(3);
+// A disk that is only slow may need so many syncs for one entry. SlowestSync falls during a stall.
+constexpr int64_t kSyncsPerEntry = 6;
 constexpr Duration kHarmlessDelay = Duration::Milliseconds(20);  // of a sync or a message
 
 }  // namespace
@@ -83,7 +85,8 @@ MaybeViolation FitnessWatch::Look() {
                        WithValues("fit", said.reason(), {.nodes = {id}})};
     }
     if (said.fault() == v1::NodeFitness::NONE && node.stuck_since.has_value() &&
-        world_.now() - *node.stuck_since > kNoticedWithin) {
+        world_.now() - *node.stuck_since >
+            kNoticedWithin + world_.SlowestSync(id) * kSyncsPerEntry) {
       return Violation{"fitness", NodeName(id) + " calls itself fit, but its disk has stalled",
                        WithValues("unfit", "fit", {.nodes = {id}})};
     }
