@@ -61,7 +61,7 @@ class SimKvTest : public ::testing::Test {
 
   EventLoop loop_{1};
   SimClock clock_{loop_, ClockModel{}};
-  KvFaults faults_{.flush_every_bytes = 0};
+  KvFaults faults_{.flush_every_bytes = 0, .behind_until = Duration()};
   SimKvState store_;
   Life life_;
   std::unique_ptr<SimScheduler> scheduler_;

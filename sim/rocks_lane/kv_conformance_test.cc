@@ -113,7 +113,7 @@ class SimWorld : public World {
 
   EventLoop loop_{1};
   SimClock clock_{loop_, ClockModel{}};
-  KvFaults faults_{.flush_every_bytes = 2000};
+  KvFaults faults_{.flush_every_bytes = 2000, .behind_until = Duration()};
   SimKvState store_;
   std::unique_ptr<SimScheduler> scheduler_;
   std::unique_ptr<SimKv> kv_;

@@ -290,15 +290,8 @@ TEST_F(OperatorsTest, AWriteCountsEachElementOnceAndItsParametersNot) {
         {{"i", Datum::Integer(i)}, {"v", Datum::List(DatumList(1000, Datum::Float(0.5)))}}));
   }
   (options_.parameters["rows"] = Datum::List(std::move(rows))).MarkKeptByStatement();
-  struct Budget final : ExecutionHost {
-    absl::Status HoldMemory(size_t bytes) override {
-      return bytes > most ? absl::ResourceExhaustedError("budget") : absl::OkStatus();
-    }
-    size_t most = 0;
-  } budget;
-  options_.execute.host = &budget;
   const auto fits = [&](size_t megabytes, absl::string_view text) {
-    budget.most = megabytes << 20;
+    options_.host.memory_budget = megabytes << 20;
     return RunQuery(graph_, text, options_).ok();
   };
   const char* const insert =

@@ -56,6 +56,9 @@ class MemoryHost final : public ExecutionHost {
   absl::Status Interrupt(uint64_t work) override {
     return hooks_.interrupt ? hooks_.interrupt(work) : absl::OkStatus();
   }
+  absl::Status HoldMemory(size_t bytes) override {
+    return bytes > hooks_.memory_budget ? absl::ResourceExhaustedError("budget") : absl::OkStatus();
+  }
   void Notify(Notification notification) override {
     if (hooks_.notify) hooks_.notify(std::move(notification));
   }

@@ -31,6 +31,7 @@ struct HostHooks {
   std::function<int64_t()> clock;
   std::function<Task<absl::Status>(std::vector<ParallelTask*>)> run_tasks;
   int64_t milliseconds_since_start = 0;
+  size_t memory_budget = SIZE_MAX;  // what HoldMemory grants
 };
 
 struct RunOptions {
