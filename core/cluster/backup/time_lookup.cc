@@ -57,6 +57,8 @@ class ClockWalk {
       at_ = std::min(mark.timestamp, piece.to);
     }
     if (piece.unix_ms > clock_ms_) RunTo(piece.unix_ms);
+    // The clock was set back, and no mark shows it.
+    if (piece.unix_ms + shard::kClockStepMsMin < clock_ms_) JumpTo(piece.unix_ms);
     at_ = piece.to;
   }
 
