@@ -23,6 +23,18 @@ absl::Status Damaged(absl::string_view what, uint64_t have, uint64_t want) {
       absl::StrCat("raft restart state: ", what, " is ", have, ", expected ", want));
 }
 
+PeerStatus StatusOf(const Progress& progress, const auto& options, bool learner) {
+  PeerStatus peer;
+  peer.state = progress.state();
+  peer.match = progress.match();
+  peer.next = progress.next();
+  peer.paused = progress.Paused(options.max_inflight_messages, options.max_inflight_bytes);
+  peer.learner = learner;
+  peer.inflight_messages = progress.inflights().count();
+  peer.inflight_bytes = progress.inflights().bytes();
+  return peer;
+}
+
 absl::Status ValidateEntries(const RestartState& state) {
   LogIndex index = state.compacted_index;
   Term term = state.compacted_term;
@@ -515,14 +527,7 @@ Status Group::GetStatus() const {
   s.transfer_target = transfer_target_;
   s.own_term_committed = role_ == Role::kLeader && hard_.commit >= first_own_;
   for (const auto& [id, progress] : progress_) {
-    PeerStatus& peer = s.peers[id];
-    peer.state = progress.state();
-    peer.match = progress.match();
-    peer.next = progress.next();
-    peer.paused = progress.Paused(options_.max_inflight_messages, options_.max_inflight_bytes);
-    peer.learner = config_.IsLearner(id);
-    peer.inflight_messages = progress.inflights().count();
-    peer.inflight_bytes = progress.inflights().bytes();
+    s.peers[id] = StatusOf(progress, options_, config_.IsLearner(id));
   }
   return s;
 }

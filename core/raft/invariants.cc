@@ -7,6 +7,44 @@
 #include "core/raft/group.h"
 
 namespace graphdb::raft {
+namespace {
+
+void CheckWrites(const auto& writes, const auto& log) {
+  WriteSeq seq;
+  for (const auto& write : writes) {
+    GRAPHDB_CHECK_LT(seq, write.seq);
+    seq = write.seq;
+    // What a write may still make durable is what it was given.
+    const bool whole = write.valid > LogIndex(0) && write.valid == write.last;
+    if (!whole || write.last <= log.compacted_index()) continue;
+    GRAPHDB_CHECK(log.Matches(write.last, write.last_term)) << "a write of what is cut " << seq;
+  }
+}
+
+void CheckConfigs(const auto& configs, const auto& log) {
+  for (const LogIndex index : configs) {
+    GRAPHDB_CHECK_LE(index, log.last_index());
+    if (index <= log.compacted_index()) continue;
+    GRAPHDB_CHECK(log.At(index).kind == EntryKind::kConfig) << "no config at " << index;
+  }
+}
+
+void CheckFollowers(const FlatMap<ReplicaId, Progress>& followers, const Config& config,
+                    ReplicaId self, LogIndex last) {
+  for (const auto& [id, progress] : followers) {
+    GRAPHDB_CHECK_NE(id, self);
+    GRAPHDB_CHECK(config.Contains(id)) << "progress of a stranger " << id;
+    GRAPHDB_CHECK_LT(progress.match(), progress.next());
+    GRAPHDB_CHECK_LE(progress.match(), last);
+    GRAPHDB_CHECK_LE(progress.next(), last.Next());
+    GRAPHDB_CHECK(progress.inflights().Ordered());
+    if (progress.state() != ProgressState::kReplicate) {
+      GRAPHDB_CHECK_EQ(progress.inflights().count(), 0u);
+    }
+  }
+}
+
+}  // namespace
 
 void Group::CheckInvariants() {
   // A planted bug is to be found by what it does, in the world's oracles too.
@@ -41,20 +79,8 @@ void Group::CheckState() const {
   GRAPHDB_CHECK_LE(config_.epoch, applied_);
   // L1: the config in effect is covered by a durable commit index.
   GRAPHDB_CHECK_LE(config_.epoch, durable_hard_.commit);
-  WriteSeq seq;
-  for (const PendingWrite& write : writes_) {
-    GRAPHDB_CHECK_LT(seq, write.seq);
-    seq = write.seq;
-    // What a write may still make durable is what it was given.
-    const bool whole = write.valid > LogIndex(0) && write.valid == write.last;
-    if (!whole || write.last <= log_.compacted_index()) continue;
-    GRAPHDB_CHECK(log_.Matches(write.last, write.last_term)) << "a write of what is cut " << seq;
-  }
-  for (const LogIndex index : log_configs_) {
-    GRAPHDB_CHECK_LE(index, last);
-    if (index <= log_.compacted_index()) continue;
-    GRAPHDB_CHECK(log_.At(index).kind == EntryKind::kConfig) << "no config at " << index;
-  }
+  CheckWrites(writes_, log_);
+  CheckConfigs(log_configs_, log_);
   if (role_ == Role::kCandidate) GRAPHDB_CHECK_EQ(hard_.vote, options_.self);
   if (role_ != Role::kLeader) GRAPHDB_CHECK(progress_.empty());
 }
@@ -73,17 +99,7 @@ void Group::CheckLeaderState() const {
   if (pending_config_ > first_own_) {
     GRAPHDB_CHECK_GE(hard_.commit, first_own_) << "a config before a commit of the own term";
   }
-  for (const auto& [id, progress] : progress_) {
-    GRAPHDB_CHECK_NE(id, options_.self);
-    GRAPHDB_CHECK(config_.Contains(id)) << "progress of a stranger " << id;
-    GRAPHDB_CHECK_LT(progress.match(), progress.next());
-    GRAPHDB_CHECK_LE(progress.match(), log_.last_index());
-    GRAPHDB_CHECK_LE(progress.next(), log_.last_index().Next());
-    GRAPHDB_CHECK(progress.inflights().Ordered());
-    if (progress.state() != ProgressState::kReplicate) {
-      GRAPHDB_CHECK_EQ(progress.inflights().count(), 0u);
-    }
-  }
+  CheckFollowers(progress_, config_, options_.self, log_.last_index());
 }
 
 void Group::CheckChange() const {

@@ -17,14 +17,12 @@ uint32_t UpgradedVersion(const RunOptions& options) {
   return std::min(options.version + 1, shard::kTestClusterVersion);
 }
 
-}  // namespace
-
-std::optional<NodeId> World::FindReplica(ShardId group, bool leader) const {
+std::optional<NodeId> NewestReplica(const World& world, ShardId group, bool leader) {
   // Of several leaders the one of the newest term.
   std::optional<NodeId> found;
   Term newest;
-  for (uint32_t n = 0; n < slots_.size(); ++n) {
-    VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+  for (uint32_t n = 0; n < world.options().nodes; ++n) {
+    world.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
       if (view.group != group || view.is_leader != leader) return;
       if (found && view.term <= newest) return;
       found = NodeId(n);
@@ -32,6 +30,47 @@ std::optional<NodeId> World::FindReplica(ShardId group, bool leader) const {
     });
   }
   return found;
+}
+
+LinkProfile WithRates(LinkProfile profile, const NetworkRates& rates) {
+  profile.drop_ppm = rates.drop_ppm;
+  profile.duplicate_ppm = rates.duplicate_ppm;
+  profile.tail_ppm = rates.tail_ppm;
+  profile.delay_mean = rates.delay_mean;
+  return profile;
+}
+
+std::map<std::pair<NodeId, NodeId>, LinkProfile> ProfilesOfLinks(const RunOptions& options,
+                                                                 const LinkProfile& profile,
+                                                                 const auto& slowed) {
+  std::map<std::pair<NodeId, NodeId>, LinkProfile> profiles;
+  for (uint32_t from = 0; from < options.nodes; ++from) {
+    for (uint32_t to = 0; to < options.nodes; ++to) {
+      if (from != to) profiles[{NodeId(from), NodeId(to)}] = profile;
+    }
+  }
+  for (const SlowLink& link : options.slow_links) {
+    profiles[{link.from, link.to}].delay_mean = link.delay_mean;
+  }
+  for (const auto& [link, slowness] : slowed) {
+    LinkProfile& slow = profiles[link] = profile;
+    if (slowness.delay_mean > Duration()) slow.delay_mean = slowness.delay_mean;
+    if (slowness.bytes_per_second != 0) slow.bytes_per_second = slowness.bytes_per_second;
+  }
+  return profiles;
+}
+
+SimFabric::Filter FilterOf(const FaultAction& action, Duration now) {
+  return {.above_bytes = action.bytes != 0 ? action.bytes : UINT32_MAX,
+          .urgent = action.kind == FaultKind::kLoseUrgent,
+          .ordinary = action.kind == FaultKind::kLoseOrdinary,
+          .until = now + action.amount};
+}
+
+}  // namespace
+
+std::optional<NodeId> World::FindReplica(ShardId group, bool leader) const {
+  return NewestReplica(*this, group, leader);
 }
 
 std::vector<NodeId> World::Resolve(const FaultTarget& target) {
@@ -85,14 +124,7 @@ void World::HealAll() {
   for (const auto& [link, blamed] : cut_forever_) fabric_.Cut(link.first, link.second);
 }
 
-void World::SetNetwork(const NetworkRates& rates) {
-  LinkProfile profile = options_.network;
-  profile.drop_ppm = rates.drop_ppm;
-  profile.duplicate_ppm = rates.duplicate_ppm;
-  profile.tail_ppm = rates.tail_ppm;
-  profile.delay_mean = rates.delay_mean;
-  SetLinks(profile);
-}
+void World::SetNetwork(const NetworkRates& rates) { SetLinks(WithRates(options_.network, rates)); }
 
 void World::LetCallsFail(bool fail) {
   if (fail != held_drop_ppm_.has_value()) return;
@@ -105,20 +137,7 @@ void World::LetCallsFail(bool fail) {
 void World::SetLinks(const LinkProfile& profile) {
   links_ = profile;
   // Each link is told once: one that stays slow is not quick in between.
-  std::map<std::pair<NodeId, NodeId>, LinkProfile> profiles;
-  for (uint32_t from = 0; from < options_.nodes; ++from) {
-    for (uint32_t to = 0; to < options_.nodes; ++to) {
-      if (from != to) profiles[{NodeId(from), NodeId(to)}] = profile;
-    }
-  }
-  for (const SlowLink& link : options_.slow_links) {
-    profiles[{link.from, link.to}].delay_mean = link.delay_mean;
-  }
-  for (const auto& [link, slowness] : slowed_) {
-    LinkProfile& slow = profiles[link] = profile;
-    if (slowness.delay_mean > Duration()) slow.delay_mean = slowness.delay_mean;
-    if (slowness.bytes_per_second != 0) slow.bytes_per_second = slowness.bytes_per_second;
-  }
+  const auto profiles = ProfilesOfLinks(options_, profile, slowed_);
   for (const auto& [link, own] : profiles) fabric_.SetLinkProfile(link.first, link.second, own);
 }
 
@@ -134,10 +153,7 @@ void World::VisitLinks(const FaultAction& action, absl::FunctionRef<void(NodeId,
 }
 
 void World::FilterLinks(const FaultAction& action) {
-  const SimFabric::Filter filter{.above_bytes = action.bytes != 0 ? action.bytes : UINT32_MAX,
-                                 .urgent = action.kind == FaultKind::kLoseUrgent,
-                                 .ordinary = action.kind == FaultKind::kLoseOrdinary,
-                                 .until = loop_.now() + action.amount};
+  const SimFabric::Filter filter = FilterOf(action, loop_.now());
   VisitLinks(action, [&](NodeId from, NodeId to) { fabric_.SetFilter(from, to, filter); });
 }
 
