@@ -1,5 +1,6 @@
 #include "sim/oracles/fitness_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -35,7 +36,9 @@ void FitnessWatch::NoteCauses(NodeId id, Node* node) const {
   if (world_.Up(id) && !world_.Awake(id)) node->paused = world_.now();
   if (world_.SlowestSync(id) > kHarmlessDelay || !world_.HasRoom(id) ||
       world_.options().disk.stall_ppm != 0) {
-    node->bad_disk = world_.now();
+    // A sync that begins now may outlast the fault.
+    const Duration ends = world_.now() + world_.SlowestSync(id);
+    node->bad_disk = std::max(node->bad_disk.value_or(ends), ends);
   }
   if (HasBadLink(id)) node->bad_link = world_.now();
 }
