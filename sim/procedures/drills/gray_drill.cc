@@ -129,6 +129,7 @@ class GrayDrill {
     }
   }
 
+  // NOLINTBEGIN(misc-no-recursion): the freeze is repeated from a timer.
   void Freeze(const std::weak_ptr<Duration>& freezing) {
     const std::shared_ptr<Duration> time = freezing.lock();
     if (time == nullptr) return;
@@ -139,6 +140,7 @@ class GrayDrill {
       Freeze(freezing);
     });
   }
+  // NOLINTEND(misc-no-recursion)
 
   void Strike() {
     const Duration sync = Duration::Milliseconds(rng_.Between(300, 480));

@@ -121,6 +121,7 @@ class LedgerTrial {
     return absl::OkStatus();
   }
 
+  // NOLINTBEGIN(misc-no-recursion): the second command is not overtaken.
   // The command may be killed, and a second one may run between two of its requests.
   void RunDisturbed(bool nested = false) {
     const bool aborts = rng_.Chance(1, 4);
@@ -137,6 +138,7 @@ class LedgerTrial {
     if (!status.ok() || aborts) return;
     ExpectCount("MATCH (:Row)-[r:LINK]->(:Row) RETURN count(r)", rows_);
   }
+  // NOLINTEND(misc-no-recursion)
 
   // A database continues above the largest id of the snapshot that it is made from (rule M10).
   void CopyARow() {
