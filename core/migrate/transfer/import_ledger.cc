@@ -138,7 +138,7 @@ absl::StatusOr<ImportState> Ledger::Open(const LedgerClient& client,
   GRAPHDB_ASSIGN_OR_RETURN(ImportState state, Read(client));
   if (state.phase == Phase::kNew) {
     GRAPHDB_RETURN_IF_ERROR(may_begin());
-    const absl::Status begun = Begin(client);
+    absl::Status begun = Begin(client);
     if (begun.ok()) return ImportState{.phase = Phase::kUnfinished};
     if (client.ReasonOf(begun) != v1::CONSTRAINT) return begun;
     // Another command, or the request of one that was killed, may have arrived first.
