@@ -180,7 +180,8 @@ class Judge:
                 return _LISTED + known.OVERLAPPING_ROWS
             # The second test keeps this from excusing a wrong order of the items within a row.
             if (agree(finding.neo4j, variant(writes.with_one_clause_per_item)[1]) and
-                    agree(*variant(writes.with_one_row_per_set))):
+                    (agree(*variant(writes.with_one_row_per_set)) or
+                     agree(*variant(writes.with_least_row_per_set)))):
                 return _LISTED + known.OVERLAPPING_ROWS
         if case.writes:
             neo4j, graphdb = self._run(dataclasses.replace(case, eager=True))

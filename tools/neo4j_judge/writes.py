@@ -206,6 +206,14 @@ def with_one_row_per_set(statement: Term) -> Term:
     return _with_set_clauses(statement, lambda items: join("WITH * LIMIT 1 SET ", items))
 
 
+def with_least_row_per_set(statement: Term) -> Term:
+    """Like with_one_row_per_set, for servers that produce the rows in different orders."""
+    def least(items: Term) -> Term:
+        keys = [f"{name}.id" for name in sorted(set(re.findall(r"\b[nr]\d+\b", items.text)))]
+        return join(f"WITH * ORDER BY {', '.join(keys)} LIMIT 1 SET ", items)
+    return _with_set_clauses(statement, least)
+
+
 def with_set_row_by_row(statement: Term) -> Term:
     """Lets the patterns in each SET see what it has written for earlier rows."""
     if statement.parts[:1] == ("SET",) and _PATTERN.search(statement.text):
