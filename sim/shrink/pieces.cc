@@ -104,6 +104,12 @@ bool CanBeReset(const Option& option) {
   return key != "nodes" && key != "shards" && key != "duration" && key != "events-max";
 }
 
+bool IsUnusual(const Option& option, const RunOptions& options) {
+  // At the default version, a drill would fail for another reason: its commands are refused.
+  const bool needed = options.drill != Drill::kNone && absl::string_view(option.key) == "version";
+  return CanBeReset(option) && !IsDefault(option, options) && !needed;
+}
+
 }  // namespace
 
 bool IsFault(const FaultAction& action) {
@@ -234,7 +240,7 @@ RunOptions WithoutOperations(const RunOptions& options, size_t begin, size_t end
 size_t UnusualCount(const RunOptions& options) {
   size_t count = options.slow_links.size() + options.buggify.size();
   for (const Option& option : OptionTable()) {
-    if (CanBeReset(option) && !IsDefault(option, options)) ++count;
+    if (IsUnusual(option, options)) ++count;
   }
   return count;
 }
@@ -253,7 +259,7 @@ RunOptions WithoutUnusual(const RunOptions& options, size_t begin, size_t end) {
     ++at;
   }
   for (const Option& option : OptionTable()) {
-    if (!CanBeReset(option) || IsDefault(option, options)) continue;
+    if (!IsUnusual(option, options)) continue;
     if (at >= begin && at < end) option.set(less, option.get(RunOptions()));
     ++at;
   }

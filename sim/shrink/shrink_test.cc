@@ -265,5 +265,13 @@ TEST(FewerNodesTest, APermanentFaultStaysOnlyWhileAMajorityIsLeft) {
   EXPECT_EQ(WithNodes(options, 2).plan.size(), 0u);
 }
 
+TEST(ShrinkTest, ADrillKeepsItsClusterVersion) {
+  RunOptions options;
+  options.version = shard::kNewestClusterVersion;
+  EXPECT_EQ(WithoutUnusual(options, 0, UnusualCount(options)).version, RunOptions().version);
+  options.drill = Drill::kLossyLink;
+  EXPECT_EQ(WithoutUnusual(options, 0, UnusualCount(options)).version, options.version);
+}
+
 }  // namespace
 }  // namespace graphdb::sim
