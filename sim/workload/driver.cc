@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "sim/workload/duplicates.h"
@@ -154,6 +156,8 @@ void Driver::LoadStep(Client& client) {
 }
 
 void Driver::Send(Client& client, PlannedOp op) {
+  if (absl::StrContains(absl::AsciiStrToUpper(op.query.text()), "DROP"))
+    drops_.insert(op.query.text());
   const PlannedOp request = op;
   client.session->Run(request, SessionPolicy(),
                       [this, &client, op = std::move(op)](const OpOutcome& outcome) {

@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,8 @@ class Driver {
 
   // How many operations each client has come to under load, left out ones included.
   std::vector<uint64_t> operation_counts() const;
+  // The statements sent so far that may have dropped an index or a constraint.
+  const std::set<std::string>& drops() const { return drops_; }
   uint32_t client_count() const { return static_cast<uint32_t>(clients_.size()); }
   const SessionCounters& counters() const { return load_counters_; }
   const std::vector<WriteOutcome>& writes() const { return writes_; }
@@ -98,6 +101,7 @@ class Driver {
   uint32_t setups_left_ = 0;
   uint32_t finals_left_ = 0;
   bool loading_ = false;
+  std::set<std::string> drops_;
 };
 
 }  // namespace graphdb::sim

@@ -204,7 +204,11 @@ Task<void> Reshaper::Run() {
   const CallResult status = co_await Call(NodeId(world_.options().founder - 1), request);
   cluster_id_ = absl::HexStringToBytes(status.response.admin().cluster_status().cluster_id());
   while (world_.faults_on()) {
-    co_await Sleep(rng_.UniformDuration(world_.options().reshape_mean * 2));
+    // The end of the faults cuts a long pause short.
+    const Duration due = world_.now() + rng_.UniformDuration(world_.options().reshape_mean * 2);
+    while (world_.faults_on() && world_.now() < due) {
+      co_await Sleep(std::min(due - world_.now(), kFinishLimit / 10));
+    }
     if (world_.faults_on()) (void)co_await Step(CanLoseADisk());
   }
   co_await RegainShape();

@@ -48,7 +48,7 @@ class StandardMigration final : public Activity {
 
   bool Check() override {
     return source_.CheckAtRest() && target_->database().CheckAtRest() &&
-           target_->CheckConstraintsHeld();
+           target_->CheckConstraintsHeld(application_.driver().drops());
   }
 
   void Collect(RunResult* result) override {

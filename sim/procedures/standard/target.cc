@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/graph/schema_proto.h"
 #include "core/storage/slots.h"
 #include "sim/client/users.h"
@@ -163,7 +164,11 @@ bool Target::CheckDefinitions(const MigrationFile& last) {
   return database_.Check(CheckSameDefinitions(found, expected, "the cluster"));
 }
 
-bool Target::CheckConstraintsHeld() {
+bool Target::CheckConstraintsHeld(const std::set<std::string>& drops) {
+  for (const std::string& drop : drops) {
+    const std::set<std::string> words = absl::StrSplit(drop, absl::ByAnyChar(" \t\r\n`;/"));
+    std::erase_if(received_, [&words](const auto& one) { return words.contains(one.name); });
+  }
   if (received_.empty()) return true;
   std::vector<Timestamp> moments = {kMaxTimestamp};
   for (const TimedAnswer& write : database_.clients().answers()) {

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -36,8 +37,8 @@ class Target {
   // After the cutover the cluster has writes of its own, so it must refuse this newer file.
   bool CheckRefusesImport(const MigrationFile& file);
   // The constraints that the cluster received have held after each of its first writes and at the
-  // end.
-  bool CheckConstraintsHeld();
+  // end, unless one of the application's DROP statements names them.
+  bool CheckConstraintsHeld(const std::set<std::string>& drops);
 
   Database& database() { return database_; }
 
