@@ -12,25 +12,34 @@
 #include "core/env/memory_cache_files.h"
 #include "core/env/random.h"
 #include "sim/env/sim_disk.h"
+#include "sim/env/sim_workers.h"
 
 namespace graphdb::sim {
 
 class SimCacheFiles final : public env::MemoryCacheFiles {
  public:
-  // The first two arguments outlive it.
-  SimCacheFiles(std::string& saved, const DiskFaults& faults, Random rng)
-      : MemoryCacheFiles(saved), file_(saved), earlier_(saved), faults_(faults), rng_(rng) {}
+  // The references outlive it.
+  SimCacheFiles(std::string& saved, const DiskFaults& faults, SimWorkers& workers, Random rng)
+      : MemoryCacheFiles(saved),
+        file_(saved),
+        earlier_(saved),
+        faults_(faults),
+        workers_(workers),
+        rng_(rng) {}
 
   // The damage is on the disk only, so the blocks in memory stay right.
   void VerifyBlocks(uint64_t /*offset*/, uint64_t /*bytes*/) override {
+    AwaitDisk();
     if (MeetsDamage()) NoteDamage("a block on disk has changed");
   }
   absl::Status Save(uint64_t offset, absl::string_view bytes) override {
     GRAPHDB_RETURN_IF_ERROR(CheckSpace());
+    GRAPHDB_RETURN_IF_ERROR(Access());
     if (offset == 0 && !file_.empty()) earlier_ = file_;
     return MemoryCacheFiles::Save(offset, bytes);
   }
   absl::StatusOr<std::string> ReadSaved(uint64_t offset, uint64_t bytes) override {
+    GRAPHDB_RETURN_IF_ERROR(Access());
     if (offset == 0 && !file_.empty() && MeetsDamage()) Damage();
     return MemoryCacheFiles::ReadSaved(offset, bytes);
   }
@@ -40,13 +49,28 @@ class SimCacheFiles final : public env::MemoryCacheFiles {
   }
 
  private:
+  static constexpr Duration kSlowAbove = Duration::Milliseconds(20);
+
   absl::Status CheckSpace() override {
     return IsFull() ? absl::ResourceExhaustedError("the disk is full") : absl::OkStatus();
   }
   // A thinly provisioned volume accepts the write, and runs out of space only now.
   absl::Status WriteBack() override {
+    AwaitDisk();
     if (!RunsOutOfSpace(4)) return absl::OkStatus();
     return absl::DataLossError("the blocks cannot be written to the disk");
+  }
+
+  // The files share the disk of the log, so they are slow or stall with it.
+  void AwaitDisk() {
+    const bool slow = faults_.sync_latency_max > kSlowAbove;
+    workers_.Block(faults_.stalled_until,
+                   slow ? rng_.UniformDuration(faults_.sync_latency_max) : Duration());
+  }
+  absl::Status Access() {
+    AwaitDisk();
+    if (!rng_.Chance(1, 8) || !MeetsDamage()) return absl::OkStatus();
+    return absl::UnavailableError("input/output error");
   }
 
   // An image takes many calls, so few of them may fail.
@@ -72,6 +96,7 @@ class SimCacheFiles final : public env::MemoryCacheFiles {
   std::string& file_;
   std::string earlier_;  // what a crash may bring back
   const DiskFaults& faults_;
+  SimWorkers& workers_;
   Random rng_;
 };
 

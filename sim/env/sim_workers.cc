@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/cover.h"
 
 namespace graphdb::sim {
 namespace {
@@ -68,14 +69,28 @@ SimWorkers::RunningRef SimWorkers::TakeNext() {
 void SimWorkers::Dispatch() {
   while (occupied_ < threads() && !waiting_.empty()) {
     const RunningRef job = TakeNext();
-    if (Advance(job)) {
-      scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
-    } else {
+    blocked_for_ = Duration();
+    if (!Advance(job)) {
       ++occupied_;
       shares_.Charge(shares_.Of(job->owner), kSlice);
-      scheduler_.Complete(kSlice, "worker.slice", 0, [this, job] { EndSlice(job); });
+      scheduler_.Complete(kSlice + blocked_for_, "worker.slice", 0, [this, job] { EndSlice(job); });
+    } else if (blocked_for_ == Duration()) {
+      scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
+    } else {
+      GRAPHDB_COVER("sim_disk.worker_blocked");
+      ++occupied_;
+      scheduler_.Complete(blocked_for_, "worker.done", 0, [this, job] {
+        --occupied_;
+        Dispatch();
+        job->done();
+      });
     }
   }
+}
+
+void SimWorkers::Block(Duration until, Duration latency) {
+  blocked_for_ =
+      std::max(blocked_for_, std::max(until - scheduler_.loop().now(), Duration()) + latency);
 }
 
 bool SimWorkers::Advance(const RunningRef& ref) {

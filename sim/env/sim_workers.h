@@ -38,6 +38,9 @@ class SimWorkers final : public env::Workers {
   bool Pause(absl::FunctionRef<bool()> wanted) override;
   int64_t AddReservedBytes(int64_t bytes) override { return reserved_bytes_ += bytes; }
 
+  // The running job waits for a device until that virtual time, and then for `latency`. It keeps
+  // its thread meanwhile. Of several waits in one step of a job, the longest counts.
+  void Block(Duration until, Duration latency);
   // Lets the paused jobs unwind, so that they free their memory. Call it when the node has ended,
   // before its program is destroyed.
   void Stop();
@@ -63,6 +66,7 @@ class SimWorkers final : public env::Workers {
   std::deque<RunningRef> waiting_;  // for a thread
   env::WorkerShares shares_;
   size_t occupied_ = 0;
+  Duration blocked_for_;  // the running job
   std::vector<RunningRef> long_jobs_;
   bool stopped_ = false;
   Running* on_fiber_ = nullptr;

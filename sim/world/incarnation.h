@@ -26,7 +26,8 @@ struct World::Incarnation {
         process(world.loop_, life),
         workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
         stores(scheduler, world.bucket(), streams.Stream("sim.bucket", 0)),
-        cache_files(slot.saved_cache, slot.disk_faults, streams.Stream("sim.cache_files", 0)),
+        cache_files(slot.saved_cache, slot.disk_faults, workers,
+                    streams.Stream("sim.cache_files", 0)),
         env{clock,   scheduler, network,           disk,    *kv,         streams, log, process,
             nullptr, &workers,  &world.csv_files_, &stores, &cache_files} {}
 
