@@ -268,7 +268,7 @@ CommandSpec Mutants() {
   return {"mutants",
           "Measure how quickly random runs find each planted bug",
           {
-              {"--only", "PREFIX", "Only the bugs whose ID starts with PREFIX"},
+              {"--only", "PREFIX,...", "Only the bugs whose ID starts with one of these"},
               {"--seeds", "N", "Most seeds to try from each seed base (default: 100000)"},
               {"--seconds", "S", "Stop after S seconds of CPU time (default: no limit)"},
               {"--shrink", "S", "Seconds for shrinking each failure (default: 60)"},

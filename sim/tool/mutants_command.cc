@@ -12,6 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "sim/mutants/mutant_table.h"
@@ -34,10 +35,14 @@ constexpr uint64_t kSeedsPerStep = 100;
 constexpr uint64_t kSeedsOfOtherKinds = 100;
 constexpr uint32_t kSeedTimeoutS = 120;
 
-std::vector<KnownMutant> MutantsThatBegin(absl::string_view prefix) {
+// `list` has prefixes that are separated by commas.
+std::vector<KnownMutant> MutantsThatBegin(absl::string_view list) {
+  const std::vector<absl::string_view> prefixes = absl::StrSplit(list, ',');
   std::vector<KnownMutant> chosen = KnownMutants();
-  std::erase_if(chosen,
-                [prefix](const KnownMutant& one) { return !absl::StartsWith(one.id, prefix); });
+  std::erase_if(chosen, [&prefixes](const KnownMutant& one) {
+    return std::ranges::none_of(
+        prefixes, [&one](absl::string_view prefix) { return absl::StartsWith(one.id, prefix); });
+  });
   return chosen;
 }
 
