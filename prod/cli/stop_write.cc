@@ -1,37 +1,30 @@
 #include "prod/cli/stop_write.h"
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_split.h"
+#include "core/cypher/api/query.h"
 
 namespace graphdb::cli {
-namespace {
 
-// It is planned as a write, so the cluster looks for earlier attempts of its request.
-constexpr char kEmptyWrite[] = "UNWIND [] AS nothing CREATE ()";
-
-bool HasWord(absl::string_view text, absl::string_view wanted) {
-  for (const absl::string_view word : absl::StrSplit(text, absl::ByAnyChar(" \t\r\n`;"))) {
-    if (absl::EqualsIgnoreCase(word, wanted)) return true;
-  }
-  return false;
-}
-
-}  // namespace
-
-std::optional<std::string> StopWrite(client::Client* client, const InterruptedWrite& write,
+std::optional<std::string> StopWrite(client::Client* client, const client::ResumedWrite& write,
                                      const std::string& text) {
   // These statements take effect outside the transaction of their request.
-  const std::string head = text.substr(0, text.find('('));
-  if (HasWord(head, "index") || HasWord(head, "constraint")) {
+  if (const auto plan = cypher::Prepare(text, {}); plan.ok() && (*plan)->changes_schema()) {
     return "A change of an index or constraint goes on once it has begun; see SHOW INDEXES.\n";
   }
-  client->ResumeWrite(write.session, write.sequence, write.attempt, write.issued_unix_s);
-  const absl::StatusOr<client::QueryResult> result = client->Query(kEmptyWrite, {}, false);
-  if (!result.ok()) return std::nullopt;
-  const bool committed = result->counters.ByteSizeLong() != 0 || !result->columns.empty();
-  return committed ? "The write had already committed.\n"
-                   : "The statement was stopped, and nothing of it was committed.\n";
+  const auto resume = [client](const client::ResumedWrite& retry,
+                               const std::string& statement) -> std::optional<v1::QueryRows> {
+    client->ResumeWrite(retry.session, retry.sequence, retry.attempt, retry.issued_unix_s);
+    const absl::StatusOr<client::QueryResult> result = client->Query(statement, {}, false);
+    if (!result.ok()) return std::nullopt;
+    v1::QueryRows rows;
+    rows.mutable_columns()->Assign(result->columns.begin(), result->columns.end());
+    *rows.mutable_counters() = result->counters;
+    return rows;
+  };
+  const client::StopOutcome outcome = client::StopWrite(write, resume);
+  if (outcome == client::StopOutcome::kUnknown) return std::nullopt;
+  return outcome == client::StopOutcome::kCommitted
+             ? "The write had already committed.\n"
+             : "The statement was stopped, and nothing of it was committed.\n";
 }
 
 }  // namespace graphdb::cli

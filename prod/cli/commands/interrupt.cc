@@ -83,11 +83,8 @@ void InterruptGuard::SettleIfSignalled() {
 std::string InterruptGuard::Settle() {
   client::Client* const client = call_.Connect({.timeout = kSettleFor, .number = 1});
   if (client == nullptr) return write_.advice;
-  // Above the attempts of the command's own client, which may still be retrying.
-  const uint32_t attempt = write_.id.AttemptAt(absl::ToUnixMillis(absl::Now())) + 1;
   const std::optional<std::string> outcome =
-      StopWrite(client, {write_.id.session, write_.id.sequence, attempt, write_.id.TimeOfIssue()},
-                write_.text);
+      StopWrite(client, write_.id.OvertakeAt(absl::ToUnixMillis(absl::Now())), write_.text);
   return outcome.has_value() ? *outcome + write_.place : write_.advice;
 }
 

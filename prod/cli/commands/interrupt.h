@@ -11,15 +11,15 @@
 #include <string>
 #include <thread>
 
+#include "core/client/request_id.h"
 #include "prod/cli/invocation.h"
-#include "prod/cli/request_id.h"
 
 namespace graphdb::cli {
 
 class InterruptGuard {
  public:
   struct Write {
-    RequestId id;
+    client::RequestId id;
     std::string text;
     std::string advice;  // printed if the outcome stays unknown
     std::string place;   // printed if it is known; may be empty

@@ -15,12 +15,12 @@
 #include "absl/time/time.h"
 #include "core/base/escape.h"
 #include "core/base/status_macros.h"
+#include "core/client/request_id.h"
 #include "core/cluster/api/batch_report.h"
 #include "core/cluster/api/moment.h"
 #include "prod/cli/commands/interrupt.h"
 #include "prod/cli/invocation.h"
 #include "prod/cli/parameters.h"
-#include "prod/cli/request_id.h"
 #include "prod/cli/result_output.h"
 #include "prod/cli/text.h"
 #include "prod/files/script.h"
@@ -57,7 +57,7 @@ std::string Quoted(const std::string& text) {
 }
 
 // `number` counts the statements of a script from 1.
-std::string RetryAdvice(const RequestId& id, const Flags& own, size_t number,
+std::string RetryAdvice(const client::RequestId& id, const Flags& own, size_t number,
                         const GlobalFlags& flags) {
   std::string command = "graphdb-cli exec --request-id " + id.ToString();
   const auto add = [&command](const char* flag, const std::string& value) {
@@ -115,17 +115,19 @@ class Runner {
   size_t first() const { return static_cast<size_t>(flags_.from_statement); }
 
   // Returns the id of the write that the client sends next.
-  absl::StatusOr<RequestId> IdentifyWrite(const std::string& text, size_t number) {
+  absl::StatusOr<client::RequestId> IdentifyWrite(const std::string& text, size_t number) {
     const int64_t now_ms = absl::ToUnixMillis(absl::Now());
     if (flags_.request_id == kNoRequestId || number != first()) {
-      const RequestId id = RequestId::Make(client_->session(), ++sequence_,
-                                           static_cast<uint32_t>(now_ms / 1000), text, parameters_);
+      const client::RequestId id = client::RequestId::Make(
+          client_->session(), ++sequence_, static_cast<uint32_t>(now_ms / 1000), text, parameters_);
       client_->SetNextTimeOfIssue(id.TimeOfIssue());
       return id;
     }
-    absl::StatusOr<RequestId> id = RequestId::Parse(flags_.request_id, text, parameters_);
+    absl::StatusOr<client::RequestId> id =
+        client::RequestId::Parse(flags_.request_id, text, parameters_);
     if (id.ok()) {
-      client_->ResumeWrite(id->session, id->sequence, id->AttemptAt(now_ms), id->TimeOfIssue());
+      const client::ResumedWrite write = id->ResumeAt(now_ms);
+      client_->ResumeWrite(write.session, write.sequence, write.attempt, write.issued_unix_s);
     }
     return id;
   }
@@ -134,7 +136,7 @@ class Runner {
     std::string advice;
     std::optional<InterruptGuard> guard;
     if (!flags_.read_only) {
-      const absl::StatusOr<RequestId> id = IdentifyWrite(statement.text, number);
+      const absl::StatusOr<client::RequestId> id = IdentifyWrite(statement.text, number);
       if (!id.ok()) return Fail(kUsage, id.status().message(), call_.console());
       advice = RetryAdvice(*id, flags_, number, call_.flags());
       const std::string place = flags_.script()

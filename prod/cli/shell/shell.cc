@@ -134,7 +134,7 @@ absl::Status Shell::ExplainInterruptedWrite(const std::string& text, const absl:
   const std::optional<std::string> outcome =
       StopWrite(client_,
                 {client_->session(), client_->sequence(),
-                 static_cast<uint32_t>(client_->stats().attempts + 1)},
+                 static_cast<uint32_t>(client_->stats().attempts + 1), client_->issued_unix_s()},
                 text);
   if (!outcome.has_value()) return status;
   return absl::CancelledError(

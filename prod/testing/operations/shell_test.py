@@ -110,7 +110,7 @@ class ShellTest(ClusterTest):
         def running():
             return len(self.db.json("query", "SHOW TRANSACTIONS")["rows"]) - 1
         shell = self.terminal()
-        shell.type("CREATE (:T) WITH 1 AS one " + ENDLESS, ";")
+        shell.type("WITH 1 AS index CREATE (:T) WITH 1 AS one " + ENDLESS, ";")
         eventually("it runs", lambda: running() == 1)
         self.assertIn("nothing of it was committed", shell.run(INTERRUPT))
         eventually("it has stopped", lambda: running() == 0)

@@ -1,4 +1,4 @@
-#include "prod/cli/request_id.h"
+#include "core/client/request_id.h"
 
 #include <algorithm>
 
@@ -8,8 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "core/base/crc32c.h"
+#include "core/base/mutant.h"
 
-namespace graphdb::cli {
+namespace graphdb::client {
 namespace {
 
 std::string SequenceText(uint32_t sequence) {
@@ -58,12 +59,27 @@ std::string RequestId::ToString() const {
                          SequenceText(sequence));
 }
 
-uint32_t RequestId::AttemptAt(int64_t now_unix_ms) const {
+ResumedWrite RequestId::ResumeAt(int64_t now_unix_ms) const {
   // The client's shortest backoff. Nodes infer a retry's age from it (shard::AttemptShowsAge).
   constexpr int64_t kMillisecondsPerAttempt = 5;
   const int64_t elapsed_ms = now_unix_ms - int64_t{issued_unix_s} * 1000;
-  return static_cast<uint32_t>(
-      std::clamp<int64_t>(elapsed_ms / kMillisecondsPerAttempt, 1, INT32_MAX));
+  const auto attempt = std::clamp<int64_t>(elapsed_ms / kMillisecondsPerAttempt, 1, INT32_MAX);
+  return {session, sequence, static_cast<uint32_t>(attempt), TimeOfIssue()};
 }
 
-}  // namespace graphdb::cli
+ResumedWrite RequestId::OvertakeAt(int64_t now_unix_ms) const {
+  ResumedWrite write = ResumeAt(now_unix_ms);
+  ++write.attempt;
+  return write;
+}
+
+StopOutcome StopWrite(const ResumedWrite& write, ResumeCall call) {
+  // This is planned as a write, so the cluster looks for earlier attempts of its request.
+  const std::optional<v1::QueryRows> result = call(write, "UNWIND [] AS nothing CREATE ()");
+  if (!result.has_value()) return StopOutcome::kUnknown;
+  const bool counted =
+      result->counters().ByteSizeLong() != 0 && !GRAPHDB_MUTANT("rule-T7.stop-sees-commit");
+  return counted || !result->columns().empty() ? StopOutcome::kCommitted : StopOutcome::kStopped;
+}
+
+}  // namespace graphdb::client
