@@ -143,3 +143,25 @@ export async function keyedValues(job, [cluster]) {
   }));
   return samples;
 }
+
+// Loaders merge batches of rows, relationships and embeddings beside the clients of keyedValues.
+// Returns the rows that were stored, and the messages of the batches that failed.
+export async function bulkMerges(job, [cluster]) {
+  const end = performance.now() + 1000 * job.seconds;
+  const merge = 'UNWIND $rows AS row MERGE (v:Value {key: row.key}) SET v += row';
+  const loaders = [
+    [merge, job.batch, n => ({ n, text: randomUUID() })],
+    [`${merge} MERGE (w:Value {key: row.key + '+'}) MERGE (v)-[:NEXT]->(w)`, job.batch, n => ({ n })],
+    [merge, job.batch / 10, () => ({ embedding: times(1536, Math.random) })],
+  ];
+  const result = { rows: 0, errors: [] };
+  await Promise.all([keyedValues(job, [cluster]), ...times(job.loaders, async number => {
+    const [text, count, fields] = loaders[number % loaders.length];
+    while (performance.now() < end) {
+      const rows = times(count, n => ({ key: randomUUID(), ...fields(n) }));
+      await cluster.run(text, { rows }, number).then(
+        () => { result.rows += rows.length; }, error => result.errors.push(error.message));
+    }
+  })]);
+  return result;
+}

@@ -6,7 +6,7 @@
 // database. A workload gets the job and the connected clusters. It returns raw samples, which are
 // printed as one line of JSON; the statistics are computed in bench/figures.py.
 import { answers } from './answers.mjs';
-import { calls, keyedValues, overload, updateBesideWrites } from './calls.mjs';
+import { bulkMerges, calls, keyedValues, overload, updateBesideWrites } from './calls.mjs';
 import { Cluster } from './common.mjs';
 import { firstAnswer, graphOperations, protocols, slowReader } from './protocols.mjs';
 import { queries } from './queries.mjs';
@@ -14,8 +14,8 @@ import { search } from './search.mjs';
 import { shop } from './shop.mjs';
 
 const WORKLOADS = {
-  answers, calls, firstAnswer, graphOperations, keyedValues, overload, protocols, queries, search,
-  shop, slowReader, updateBesideWrites,
+  answers, bulkMerges, calls, firstAnswer, graphOperations, keyedValues, overload, protocols,
+  queries, search, shop, slowReader, updateBesideWrites,
 };
 
 const job = JSON.parse(process.argv[3]);

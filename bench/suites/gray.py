@@ -4,8 +4,8 @@ import contextlib
 from typing import Callable, ContextManager
 
 from bench.context import Bench, Figures, Suite
-from bench.figures import Bar, compare, quantile
-from bench.processes import launcher
+from bench.figures import Bar, amount, compare, quantile
+from bench.processes import launcher, note
 from prod.testing.launcher.gray import GrayFaults
 
 Fault = Callable[[GrayFaults, launcher.Node], ContextManager[None]]
@@ -48,8 +48,26 @@ def freezes(bench: Bench) -> Figures:
                   " frozen", freezing, frozen, "ms", Bar(3, 1.5))
 
 
+def full_load(bench: Bench) -> Figures:
+    """Busy processors are no gray failure."""
+    with bench.graphdb(3) as database:
+        def terms() -> int:
+            return sum(group["term"] for group in database.json("raft", "stats")["groups"])
+        database.constrain("Value", "key")
+        before = terms()
+        result = bench.client("bulkMerges", database, nodes=[0, 1, 2], clients=4, loaders=6,
+                              batch=bench.count(10_000), after=0, seconds=bench.seconds(60))
+        for message in sorted(set(result["errors"])):
+            note(message)
+        yield amount("New terms of a healthy cluster in 60 s beside six bulk `MERGE` loaders",
+                     terms() - before, bar=Bar(0))
+        yield amount("Batches of those loaders that fail", len(result["errors"]), bar=Bar(0))
+        yield amount("Rows that they store", result["rows"]).detail()
+
+
 GRAY = Suite(
     "gray", "On three nodes with nine shards, four clients of two nodes write and read values of"
     " 3 KB by key. The third node leads the meta group when its fault begins. A figure covers 16 s"
     " from 15 s after that, and a rate is compared with the healthy cluster.",
-    {"slow-disk": slow_disk, "lost-frames": lost_frames, "freezes": freezes})
+    {"slow-disk": slow_disk, "lost-frames": lost_frames, "freezes": freezes,
+     "full-load": full_load})

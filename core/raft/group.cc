@@ -146,8 +146,8 @@ bool Group::LeadsAndHearsAll() const {
 }
 
 Instant Group::NextDeadline() const {
-  if (role_ != Role::kLeader) return election_deadline_ + campaign_delay_;
-  Instant next = QuorumHeard() + options_.election_timeout;
+  if (role_ != Role::kLeader) return election_deadline_ + extra_.campaign;
+  Instant next = QuorumHeard() + options_.election_timeout + extra_.quorum;
   if (BeatsItself()) next = std::min(next, next_beat_);
   if (transfer_target_ != kNoReplica) next = std::min(next, transfer_deadline_);
   return next;

@@ -168,6 +168,12 @@ struct Status {
   FlatMap<ReplicaId, PeerStatus> peers;  // leader only; without self
 };
 
+// What is added to the election timeout.
+struct ExtraTime {
+  Duration campaign;  // before a follower campaigns
+  Duration quorum;    // before a leader that hears no quorum steps down
+};
+
 class Group {
  public:
   // DataLoss, with what does not fit, where the state can't be the outcome of a
@@ -221,8 +227,8 @@ class Group {
   bool Campaign();
   // A leader becomes a follower, because it could not hand over.
   void StepDown();
-  // Every election timeout is longer by `delay`, so that other voters campaign first.
-  void DelayCampaigns(Duration delay) { campaign_delay_ = delay; }
+  // Timeouts affect only liveness, so the host may extend them at any time.
+  void ExtendTimeouts(const ExtraTime& extra) { extra_ = extra; }
   // Disaster recovery, which is not safe: commits the whole log, `command` unless it is empty, and
   // a config with this replica as the only voter. FailedPrecondition unless `term` is new here.
   absl::Status ForceAlone(Term term, NodeId node, std::string command);
@@ -408,7 +414,7 @@ class Group {
 
   // Elections.
   Instant election_deadline_;
-  Duration campaign_delay_;
+  ExtraTime extra_;
   Instant leader_heard_;
   // Of leader_ in this term: the newest round of its appends, and of all that
   // claimed us. Older than the first, a beat claims nothing; it denies nothing

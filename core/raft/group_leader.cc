@@ -25,10 +25,10 @@ constexpr Round kEndOfRounds{std::numeric_limits<uint64_t>::max()};
 // --- Time and rounds ------------------------------------------------------------
 
 void Group::TickLeader() {
-  if (now_ - QuorumHeard() > options_.election_timeout && !GRAPHDB_MUTANT("raft.no-check-quorum")) {
+  const Duration timeout = options_.election_timeout + extra_.quorum;
+  if (now_ - QuorumHeard() > timeout && !GRAPHDB_MUTANT("raft.no-check-quorum")) {
     GRAPHDB_COVER("raft.check_quorum_step_down");
-    BecomeFollower(hard_.term, kNoReplica);
-    return;
+    return BecomeFollower(hard_.term, kNoReplica);
   }
   if (transfer_target_ != kNoReplica && now_ >= transfer_deadline_) {
     GRAPHDB_COVER("raft.transfer_aborted");
@@ -65,7 +65,8 @@ void Group::StartRound(bool urgent) {
   round_ = round;
   rounds_.push_back({round_, now_});
   // Answers to older rounds can't keep check-quorum satisfied anyway.
-  while (now_ - rounds_.front().second > options_.election_timeout * 2) rounds_.pop_front();
+  const Duration kept = options_.election_timeout * 2 + extra_.quorum;
+  while (now_ - rounds_.front().second > kept) rounds_.pop_front();
   if (hard_.commit >= first_own_ || GRAPHDB_MUTANT("raft.read-before-own-commit")) {
     reads_.BeginRound(round_, hard_.commit);
   }
@@ -320,10 +321,8 @@ LogIndex Group::FollowersHave() const {
 std::vector<NodeId> Group::StuckFollowers() const {
   std::vector<NodeId> stuck;
   for (const auto& [id, progress] : progress_) {
-    if (progress.match() < log_.last_index() &&
-        now_ - progress.advanced > options_.election_timeout * 2) {
-      stuck.push_back(config_.NodeOf(id));
-    }
+    const bool overdue = now_ - progress.advanced > options_.election_timeout * 2;
+    if (overdue && progress.match() < log_.last_index()) stuck.push_back(config_.NodeOf(id));
   }
   return stuck;
 }

@@ -69,10 +69,14 @@ void Fitness::CompareDisk(Duration period) {
   slow_for_ =
       std::clamp(slow ? slow_for_ + period : slow_for_ - period, Duration(), kSlowUntilUnfit);
   if (slow_for_ == kSlowUntilUnfit || slow_for_ == Duration()) slow_disk_ = slow;
+  // The median of a log that is seldom written stays high for long after the disk has recovered.
+  if (syncs_.latest() >= kSlowSyncMin || GRAPHDB_MUTANT("rule-H4.forgets-slow-disk")) {
+    last_slow_sync_ = now;
+  }
   if ((slow_disk_ || (slower && syncs_.stalled_for() >= kHiccup)) &&
       !GRAPHDB_MUTANT("cluster.leads-though-unfit")) {
     GRAPHDB_COVER("cluster.unfit_by_its_disk");
-    slow_at_ = now;
+    slow_at_ = last_slow_sync_;
   } else if (slow_at_.has_value()) {
     const bool all_are_slow = own >= kSlowSyncMin && !slower;
     if (all_are_slow || now - *slow_at_ > kSlowDiskRemembered) slow_at_.reset();

@@ -70,6 +70,7 @@ class Fitness {
   Duration peers_sync_time_;
   Duration slow_for_;  // rises while the disk is slow, and falls while it is not
   bool slow_disk_ = false;
+  Instant last_slow_sync_;
   std::optional<Instant> slow_at_;
   Duration engine_stalled_for_;
   std::optional<Instant> awake_at_;

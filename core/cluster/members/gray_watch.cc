@@ -26,6 +26,7 @@ bool IsMajority(const raft::MemberSet& voters, absl::FunctionRef<bool(NodeId)> c
 GrayWatch::GrayWatch(const NodeOptions& options, env::Env& env, PeerLink& link, GroupTable& groups,
                      Presence& presence, const Membership& membership)
     : options_(options),
+      env_(env),
       link_(link),
       groups_(groups),
       presence_(presence),
@@ -34,6 +35,7 @@ GrayWatch::GrayWatch(const NodeOptions& options, env::Env& env, PeerLink& link, 
       fitness_(options, env, groups, presence.vitals(), links_) {}
 
 void GrayWatch::Tick() {
+  load_.Tick(env_.clock.Monotonic(), options_.heartbeat);
   fitness_.NoteAwake();
   presence_.SetVitals(fitness_.Vitals());
 }
@@ -77,12 +79,22 @@ bool GrayWatch::OthersCanElect(const GroupHost& group) const {
   });
 }
 
+raft::ExtraTime GrayWatch::ExtraTimeOf(const GroupHost& group, bool gives_way) const {
+  if (gives_way) return {.campaign = options_.election_timeout * kElectionsSatOut, .quorum = {}};
+  if (!load_.busy() || GRAPHDB_MUTANT("rule-H5.busy-waits-longer")) return {};
+  GRAPHDB_COVER("cluster.busy_node_waits");
+  const Duration extra = options_.election_timeout * 3 / 2;
+  // A process that has ended closes its connections, so its groups fail over as quickly as ever.
+  const NodeId leader = group.leader_node();
+  const bool may_be_busy = leader != kNoNode && env_.network.IsConnected(leader);
+  return {.campaign = may_be_busy ? extra : Duration(), .quorum = extra};
+}
+
 void GrayWatch::LookAt(GroupHost& group) {
   if (!group.running()) return;
   const bool gives_way =
       IsCutOffFrom(group) && OthersCanElect(group) && !GRAPHDB_MUTANT("rule-H4.steps-down");
-  group.raft()->DelayCampaigns(gives_way ? options_.election_timeout * kElectionsSatOut
-                                         : Duration());
+  group.raft()->ExtendTimeouts(ExtraTimeOf(group, gives_way));
   uint32_t& looks = looks_cut_off_[group.group()];
   looks = gives_way && group.is_leader() ? looks + 1 : 0;
   if (looks < kLooksUntilStepDown) return;

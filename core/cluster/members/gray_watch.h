@@ -1,5 +1,6 @@
 // GrayWatch: looks for gray failures of this node and of its links, and keeps the node's replicas
-// from leading where they could not commit (rule H4).
+// from leading where they could not commit (rule H4). A node that is only busy keeps its
+// leaderships and its leaders (rule H5).
 //
 // Invariants:
 //   1. A leader steps down only if a majority of its group that is not cut off remains to elect
@@ -13,6 +14,7 @@
 
 #include "core/base/flat_map.h"
 #include "core/cluster/members/fitness.h"
+#include "core/cluster/members/load_watch.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/peer/link_watch.h"
@@ -39,15 +41,18 @@ class GrayWatch {
   bool SeesSymptom();
   bool IsCutOffFrom(const GroupHost& group) const;
   bool OthersCanElect(const GroupHost& group) const;
+  raft::ExtraTime ExtraTimeOf(const GroupHost& group, bool gives_way) const;
   void LookAt(GroupHost& group);
 
   const NodeOptions& options_;
+  env::Env& env_;
   const PeerLink& link_;
   GroupTable& groups_;
   Presence& presence_;
   const Membership& membership_;
   LinkWatch links_;
   Fitness fitness_;
+  LoadWatch load_;
   uint64_t calls_timed_out_ = 0;
   FlatMap<ShardId, uint32_t> looks_cut_off_;  // while leading the group
 };

@@ -80,7 +80,9 @@ std::string Readiness::Problem(bool knows_meta_leader) const {
   if (!groups_.HasMajorityOfPeers() || groups_.map().empty()) {
     return "the cluster is forming, or the node has not received its state yet";
   }
-  if (!knows_meta_leader) return "the node knows no leader of the meta group";
+  if (!knows_meta_leader && !GRAPHDB_MUTANT("rule-H2.needs-meta-leader")) {
+    return "the node knows no leader of the meta group";
+  }
   const bool waits = !complete_ || GRAPHDB_MUTANT("rule-H2.stays-ready");
   if (waits && !GRAPHDB_MUTANT("rule-H2.ready-after-copy")) {
     if (!KnowsOwnPlace()) return "the node is catching up with the meta group";

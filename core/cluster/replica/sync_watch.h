@@ -25,11 +25,14 @@ class SyncWatch {
     stalled_for_ = advanced || log.idle() ? Duration() : stalled_for_ + period;
     idle_for_ = advanced || !log.idle() ? Duration() : idle_for_ + period;
     if (advanced) samples_[taken_++ % samples_.size()] = disk.LastSyncTime();
+    latest_ = advanced ? disk.LastSyncTime() : stalled_for_;
     if (idle_for_ >= kForgottenAfter) samples_ = {};
   }
 
   // How long the running sync has taken so far.
   Duration stalled_for() const { return stalled_for_; }
+  // The time of the sync that has ended since the look before, or else of the running one.
+  Duration latest() const { return latest_; }
   // The median of the latest syncs, or the time of the running one if that is longer. It is zero
   // if the log has been idle.
   Duration SyncTime() const {
@@ -45,6 +48,7 @@ class SyncWatch {
   size_t taken_ = 0;
   uint64_t blocks_ = 0;  // of the log, at the last look
   Duration stalled_for_;
+  Duration latest_;
   Duration idle_for_;
 };
 
