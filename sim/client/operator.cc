@@ -24,6 +24,14 @@ std::string Excerpt(const google::protobuf::Message& message) {
   return message.ShortDebugString().substr(0, kBytesMax);
 }
 
+// Like the CLI, the operator marks the repetition of a write, which would otherwise run again.
+v1::ClientRequest AttemptOf(v1::ClientRequest request, uint32_t attempt) {
+  if (attempt == 0 || request.session() == 0 || request.has_admin()) return request;
+  request.set_retry(true);
+  request.set_attempt(request.attempt() + attempt);
+  return request;
+}
+
 }  // namespace
 
 v1::ClientRequest CypherCommand(const std::string& text) {
@@ -118,11 +126,12 @@ void Operator::Continue(const v1::ClientRequest& request, const Attempts& attemp
   if (deployment_.ended()) return;
   const std::optional<NodeId> node = NextGateway(attempts, progress.attempt);
   if (!node) return done(Broken());
-  Send(attempts.side, *node, request, [=, this](CallResult result) mutable {
-    if (!attempts.repeats(result)) return done(std::move(result));
-    NoteFailure(request, attempts, result, &progress);
-    After(attempts.pause, [=, this] { Continue(request, attempts, done, progress); });
-  });
+  Send(attempts.side, *node, AttemptOf(request, progress.attempt),
+       [=, this](CallResult result) mutable {
+         if (!attempts.repeats(result)) return done(std::move(result));
+         NoteFailure(request, attempts, result, &progress);
+         After(attempts.pause, [=, this] { Continue(request, attempts, done, progress); });
+       });
 }
 // NOLINTEND(misc-no-recursion)
 
@@ -143,7 +152,7 @@ CallResult Operator::Await(const Pending& call) {
 CallResult Operator::Ask(const v1::ClientRequest& request, const Attempts& attempts) {
   Progress progress{.begun = deployment_.now()};
   while (const std::optional<NodeId> node = NextGateway(attempts, progress.attempt)) {
-    const Pending call = Send(attempts.side, *node, request);
+    const Pending call = Send(attempts.side, *node, AttemptOf(request, progress.attempt));
     interrupted_.reset();
     const auto over = [&] {
       if (attempts.after_event) attempts.after_event(progress.attempt, *node);

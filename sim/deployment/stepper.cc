@@ -90,6 +90,7 @@ MaybeViolation Stepper::RunPeriodicOracles() {
   if (auto violation = observer_.LookAtPrepared()) return violation;
   if (auto violation = FindFalseFinding(world_)) return violation;
   if (auto violation = fitness_.Look()) return violation;
+  if (auto violation = claims_.Look()) return violation;
   return checks_answers_ ? answers_.Look() : std::nullopt;
 }
 

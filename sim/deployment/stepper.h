@@ -20,6 +20,7 @@
 #include "sim/deployment/run_result.h"
 #include "sim/env/buggify.h"
 #include "sim/oracles/answer_watch.h"
+#include "sim/oracles/claim_watch.h"
 #include "sim/oracles/derived_state.h"
 #include "sim/oracles/fitness_watch.h"
 #include "sim/oracles/observer.h"
@@ -79,6 +80,7 @@ class Stepper {
   Observer observer_;
   AnswerWatch answers_;
   FitnessWatch fitness_{world_};
+  ClaimWatch claims_{world_};
   std::vector<std::function<MaybeViolation()>> added_oracles_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler

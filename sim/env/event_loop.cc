@@ -85,8 +85,8 @@ void EventLoop::PauseUntil(ActorId actor, Duration until) {
   state.paused_until = std::max(state.paused_until, until);
 }
 
-bool EventLoop::Paused(ActorId actor) const {
-  return actor.value() < actors_.size() && actors_[actor.value()].paused_until > now();
+bool EventLoop::Paused(ActorId actor, Duration time) const {
+  return actor.value() < actors_.size() && actors_[actor.value()].paused_until > now() + time;
 }
 
 uint64_t EventLoop::Draw(ActorId actor) {

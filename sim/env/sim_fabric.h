@@ -119,8 +119,9 @@ class SimFabric final : public EventLoop::MessageSink {
 
   bool IsCut(NodeId from, NodeId to) const { return links_[PlaceOf(from, to)].cut; }
   bool IsConnected(NodeId from, NodeId to) const {
+    constexpr Duration kOutlastedPause = Duration::Milliseconds(500);
     return to.value() < node_count_ && receivers_[to.value()] != nullptr && !IsCut(from, to) &&
-           !loop_.Paused(NodeActor(to));
+           !loop_.Paused(NodeActor(to), kOutlastedPause);
   }
   bool IsClogged(NodeId from, NodeId to) const {
     return links_[PlaceOf(from, to)].clogged_until > loop_.now();

@@ -61,6 +61,7 @@ Task<void> BackupClient::Run() {
     const bool current = goal != 0 && status.newest().timestamp() >= goal;
     const bool eager = !finishing && restored_.size() < kEagerRestores;
     if (current || eager || rng.Chance(1, 8)) CheckTarget(status);
+    if (current || eager) co_await CheckPeriod(status);
     if (current) break;
   }
   request.set_verify(true);
@@ -69,6 +70,18 @@ Task<void> BackupClient::Run() {
     Fail("`backup verify` reports: " + problem);
   request.set_stop(true);
   (void)co_await Insist(request);
+}
+
+Task<void> BackupClient::CheckPeriod(v1::BackupStatus status) {
+  const absl::Status flaw = CheckPromisedPeriod(caller_.world().bucket().store, status);
+  if (flaw.ok()) co_return;
+  // The oldest pieces may have been pruned since the status was read.
+  v1::BackupRequest request;
+  request.set_status(true);
+  const v1::AdminResponse later = co_await Insist(request);
+  if (later.backup().oldest().timestamp() == status.oldest().timestamp()) {
+    Fail(std::string(flaw.message()));
+  }
 }
 
 void BackupClient::CheckTarget(const v1::BackupStatus& status) {

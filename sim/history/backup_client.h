@@ -29,6 +29,7 @@ class BackupClient {
  private:
   // Repeats the request until it succeeds.
   Task<v1::AdminResponse> Insist(v1::BackupRequest request);
+  Task<void> CheckPeriod(v1::BackupStatus status);
   void CheckTarget(const v1::BackupStatus& status);
   void CheckTime(const v1::Moment& moment);
   void Fail(const std::string& what) { caller_.Fail(Violation{"backup", what}); }

@@ -1,7 +1,9 @@
 #include "sim/model/restored.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -53,6 +55,26 @@ absl::StatusOr<Timestamp> TimestampOfTime(env::MemoryObjectStore& store, int64_t
   GRAPHDB_ASSIGN_OR_RETURN(const cluster::backup::Route route,
                            env::RunBlocking(PlanRoute(store, wish), nullptr));
   return route.at;
+}
+
+absl::Status CheckPromisedPeriod(env::MemoryObjectStore& store, const v1::BackupStatus& status) {
+  if (!status.has_oldest()) return absl::OkStatus();
+  const uint64_t oldest = status.oldest().timestamp();
+  const uint64_t newest = status.newest().timestamp();
+  // A gap of the log ends at a full snapshot.
+  const uint64_t before_full = std::clamp(status.last_full().timestamp() - 1, oldest, newest);
+  for (const uint64_t at : std::set{oldest, (oldest + newest) / 2, before_full, newest}) {
+    cluster::backup::Wish wish;
+    wish.moment = cluster::NamedMoment{Timestamp(at)};
+    const absl::Status found = at == oldest
+                                   ? RestoreMoment(store, Timestamp(at)).status()
+                                   : env::RunBlocking(PlanRoute(store, wish), nullptr).status();
+    if (found.ok()) continue;
+    return absl::DataLossError(absl::StrCat("the status promises the timestamps ", oldest, " to ",
+                                            newest, ", but ", at,
+                                            " cannot be restored: ", found.message()));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::sim

@@ -22,4 +22,8 @@ absl::StatusOr<Restored> RestoreMoment(env::MemoryObjectStore& store, Timestamp 
 // The timestamp that a restore to this time would have.
 absl::StatusOr<Timestamp> TimestampOfTime(env::MemoryObjectStore& store, int64_t unix_ms);
 
+// Fails unless the target can restore the oldest moment that the status promises, and has the
+// pieces for moments across the whole period.
+absl::Status CheckPromisedPeriod(env::MemoryObjectStore& store, const v1::BackupStatus& status);
+
 }  // namespace graphdb::sim

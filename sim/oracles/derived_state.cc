@@ -20,6 +20,7 @@
 #include "sim/oracles/image_check.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/mark_watch.h"
+#include "sim/oracles/quiet_engine.h"
 
 namespace graphdb::sim {
 namespace {
@@ -33,20 +34,6 @@ constexpr int64_t kEventsPerElement = 6;
 constexpr int64_t kEventsPerVersion = 20;
 constexpr int64_t kFirstCredit = 2'000;
 constexpr int64_t kEventsPerAuditMin = 1'000;
-
-// While it exists, reads of a node's engine are not counted and meet no faults.
-class QuietEngine {
- public:
-  QuietEngine(const World& world, NodeId node)
-      : engine_(static_cast<const SimEngine&>(*world.engine(node))) {
-    engine_.SetWatching(true);
-  }
-  ~QuietEngine() { engine_.SetWatching(false); }
-  const env::KvReader& operator*() const { return engine_; }
-
- private:
-  const SimEngine& engine_;
-};
 
 MaybeViolation CheckAtMost(const char* what, uint64_t most, uint64_t observed) {
   if (observed <= most) return std::nullopt;

@@ -11,6 +11,7 @@ namespace {
 
 constexpr Duration kBlamedFor = Duration::Seconds(15);  // after the end of the cause
 constexpr Duration kNoticedWithin = Duration::Seconds(3);
+constexpr Duration kStallMin = Duration::Seconds(1);  // without a new durable entry
 // A disk that is only slow may need so many syncs for one entry. SlowestSync falls during a stall.
 constexpr int64_t kSyncsPerEntry = 6;
 constexpr Duration kHarmlessDelay = Duration::Milliseconds(20);  // of a sync or a message
@@ -50,6 +51,8 @@ void FitnessWatch::NoteProgress(NodeId id, Node* node) const {
     durable += view.durable.value();
     waits = waits || view.durable < view.last;
   });
+  if (durable > node->durable) node->advanced = world_.now();
+  if (world_.now() - node->advanced >= kStallMin) node->stood_still = world_.now();
   const bool advanced = std::exchange(node->durable, durable) != durable;
   if (advanced || !waits || !world_.Awake(id) || world_.SlowestSync(id) <= kHarmlessDelay) {
     node->stuck_since.reset();
@@ -64,8 +67,9 @@ bool FitnessWatch::HasCause(const Node& node, v1::NodeFitness::Fault fault) cons
   if (lately(node.paused)) return true;
   switch (fault) {
     case v1::NodeFitness::SLOW_DISK:
-    case v1::NodeFitness::STALLED_DISK:
       return lately(node.bad_disk);
+    case v1::NodeFitness::STALLED_DISK:
+      return lately(node.bad_disk) && lately(node.stood_still);
     case v1::NodeFitness::LOST_MESSAGES:
       return lately(node.bad_link);
     default:
@@ -86,6 +90,13 @@ MaybeViolation FitnessWatch::Look() {
       return Violation{"fitness",
                        absl::StrCat(NodeName(id), " is sound, but says: ", said.reason()),
                        WithValues("fit", said.reason(), {.nodes = {id}})};
+    }
+    for (uint32_t peer = 0; peer < nodes_.size(); ++peer) {
+      if (!program->cluster_node()->HasFaultyLink(NodeId(peer))) continue;
+      if (HasCause(node, v1::NodeFitness::LOST_MESSAGES)) break;
+      return Violation{"fitness",
+                       NodeName(id) + " blames its sound link to " + NodeName(NodeId(peer)),
+                       {.nodes = {id, NodeId(peer)}}};
     }
     if (said.fault() == v1::NodeFitness::NONE && node.stuck_since.has_value() &&
         world_.now() - *node.stuck_since >

@@ -26,9 +26,11 @@ class FitnessWatch {
   using Moment = std::optional<Duration>;
 
   struct Node {
-    Moment paused;  // the last time, like the next two
+    Moment paused;  // the last time, like the next four
     Moment bad_disk;
     Moment bad_link;
+    Moment stood_still;
+    Duration advanced;
     Moment stuck_since;
     uint64_t durable = 0;  // the sum over its replicas
   };

@@ -114,6 +114,22 @@ void CheckSummary(HoldEntry& entry, const Holds& holds) {
   if (logs && !entry.old_state.import().copying()) CheckLogged(entry);
 }
 
+// Rule M2: once the fence has its timestamp, only imports and migrations change the graph.
+MaybeViolation CheckNotFenced(ShardId shard, const env::KvReader& before,
+                              const env::KvBatch& batch) {
+  const auto write = absl::c_find_if(batch.ops(), [](const env::KvBatch::Op& op) {
+    return op.kind == Kind::kPut && storage::IsElementKey(op.key);
+  });
+  if (write == batch.ops().end()) return std::nullopt;
+  HoldEntry entry{shard, before, batch};
+  const v1::ShardStateRecord& state = entry.old_state;
+  if (state.write_fence().timestamp() != 0 && !state.import().copying() &&
+      state.live().role().mode() != v1::LIVE_FOLLOWER) {
+    entry.Fail(storage::DescribeKey(write->key), "no write behind the fence", "one");
+  }
+  return entry.violation;
+}
+
 // Rule M2, for an entry that stores the state of a shard.
 MaybeViolation CheckFences(ShardId shard, const env::KvReader& before, const env::KvBatch& batch) {
   const std::string state_key = shard::StateKey(shard);
@@ -146,6 +162,7 @@ void HoldWatch::OnMeta(const v1::MetaStateView& meta) {
 MaybeViolation HoldWatch::OnEntry(ShardId shard, const env::KvReader& before,
                                   const env::KvBatch& batch, Duration now) {
   if (auto violation = CheckFences(shard, before, batch)) return violation;
+  if (auto violation = CheckNotFenced(shard, before, batch)) return violation;
   Shard& known = shards_[shard];
   const storage::KeyRange keys =
       storage::PrefixRange(storage::ShardKey(Tag::kShardMeta, shard, "hold/"));

@@ -8,7 +8,7 @@
 //   - A hold ends when its time or budget is used up, frees what it kept, and does not come back.
 //   - The hold clock runs no faster than time.
 //   - The epoch of the write fence does not fall, and its timestamp waits for prepared
-//     transactions (rule M2).
+//     transactions. No client writes behind it (rule M2).
 //
 // What it does not see: a hold clock that stands still, and a client that forgets to release.
 //

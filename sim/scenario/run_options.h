@@ -166,7 +166,10 @@ enum class Drill : uint8_t {
   kClockRepeat,
   kNodeCopy,
   kMovedCopy,
-  kTwinCopy
+  kTwinCopy,
+  kExec,
+  kOutage,
+  kBusy
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

@@ -173,6 +173,12 @@ void DrawHealth(Random& rng, RunOptions* options) {
   options->shards = 4;
 }
 
+void DrawOutage(Random&, RunOptions* options) {
+  options->drill = Drill::kOutage;
+  options->nodes = 5;
+  options->shards = 3;
+}
+
 void DrawCopies(Random&, RunOptions* options) {
   options->epilogue = Epilogue::kRestore;
   std::erase(options->buggify, "cluster.late_control");
@@ -198,7 +204,6 @@ void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(opti
 
 using enum FaultKind;
 
-// Cheap features come first. The features of a run are drawn in this order.
 // Each kind of gray failure is a feature, so that every range of seeds has all of them.
 template <Drill kDrill>
 constexpr Feature Gray(const char* name, uint32_t share, uint32_t cost_ms) {
@@ -213,6 +218,7 @@ constexpr Feature WithOwnBackup(const char* name, uint32_t share, uint32_t cost_
               Procedure(name, share, cost_ms, 8'000, evidence, &DrawWithOwnBackup<kDrill>));
 }
 
+// Cheap features come first. The features of a run are drawn in this order.
 constexpr Feature kFeatures[] = {
     Batches("register", 10, 9, 3),
     Batches("append", 21, 10, 3),
@@ -308,19 +314,24 @@ constexpr Feature kFeatures[] = {
     Procedure("drill-health", 50, 390, 6'000, "drill.health_", &DrawHealth),
     With(0, kLowLimits,
          Procedure("drill-scrub", 45, 130, 3'000, "drill.damage", &SetDrill<Drill::kScrub>)),
-    Gray<Drill::kSlowDisk>("drill-slow-disk", 20, 320),
-    Gray<Drill::kStalledEngine>("drill-stalled-engine", 20, 320),
-    Gray<Drill::kLossyNode>("drill-lossy-node", 22, 320),
-    Gray<Drill::kLossyLink>("drill-lossy-link", 20, 320),
+    With(0, kLowLimits,
+         Procedure("drill-exec", 10, 70, 5'000, "drill.exec_", &SetDrill<Drill::kExec>)),
+    With(0, kLowLimits, Procedure("drill-outage", 20, 120, 20'000, "drill.outage_", &DrawOutage)),
+    Procedure("drill-busy", 6, 80, 7'000, "drill.busy_", &SetDrill<Drill::kBusy>),
+    Gray<Drill::kSlowDisk>("drill-slow-disk", 22, 240),
+    Gray<Drill::kStalledEngine>("drill-stalled-engine", 20, 250),
+    Gray<Drill::kLossyNode>("drill-lossy-node", 38, 180),
+    Gray<Drill::kLossyLink>("drill-lossy-link", 16, 180),
     Gray<Drill::kFreezes>("drill-freezes", 20, 320),
     Gray<Drill::kGray>("drill-gray", 16, 400),
     WithOwnBackup<Drill::kClockJump>("drill-clock-jump", 10, 130, "drill.clock_"),
     WithOwnBackup<Drill::kClockRepeat>("drill-clock-repeat", 8, 130, "drill.clock_"),
-    WithOwnBackup<Drill::kNodeCopy>("drill-node-copy", 12, 200, "drill.node_copied"),
-    WithOwnBackup<Drill::kMovedCopy>("drill-moved-copy", 16, 270, "drill.database_copied"),
-    WithOwnBackup<Drill::kTwinCopy>("drill-twin-copy", 14, 200, "drill.database_copied"),
+    WithOwnBackup<Drill::kNodeCopy>("drill-node-copy", 10, 110, "drill.node_copied"),
+    WithOwnBackup<Drill::kMovedCopy>("drill-moved-copy", 22, 270, "drill.database_copied"),
+    WithOwnBackup<Drill::kTwinCopy>("drill-twin-copy", 24, 180, "drill.database_copied"),
     Migration("standard-migration", 55, 327, &DrawStandardMigration),
     Migration("live-migration", 90, 385, &DrawLiveMigration),
+    Migration("throttled-backfill", 16, 150, &DrawThrottledBackfill),
     With(kOldVersion, 0, Migration("import-upgrade", 15, 380, &DrawImportInUpgrade)),
     With(kOldVersion, 0, Migration("backfill-upgrade", 15, 440, &DrawBackfillInUpgrade)),
 

@@ -105,6 +105,7 @@ void DrawLiveMigration(Random& rng, RunOptions* options);
 // Both sides begin at the version before sorted runs, and the cluster is upgraded.
 void DrawImportInUpgrade(Random& rng, RunOptions* options);
 void DrawBackfillInUpgrade(Random& rng, RunOptions* options);
+void DrawThrottledBackfill(Random& rng, RunOptions* options);
 void DrawPace(Random& rng, RunOptions* options);
 void DrawContention(Random& rng, RunOptions* options);
 void DrawTurns(Random& rng, RunOptions* options);

@@ -168,6 +168,36 @@ void DrawImportInUpgrade(Random& rng, RunOptions* options) {
   BeginBeforeRuns(rng, options);
 }
 
+// The operator changes the throttle during a backfill of many pages, to values on both sides of the
+// one at which it changes between log entries and table files.
+void DrawThrottledBackfill(Random& rng, RunOptions* options) {
+  using Action = LiveStep::Action;
+  constexpr uint32_t kRunThrottle = 20;
+  LivePlan live;
+  live.cluster_nodes = rng.Chance(1, 4) ? 3 : 1;
+  live.page_keys = static_cast<uint32_t>(rng.Between(2, 4));
+  live.checkpoint_ms = DrawMs(rng, 500, 2'000);
+  live.steps = {{.action = Action::kThrottle, .number = kRunThrottle}, {.action = Action::kStart}};
+  for (const uint32_t throttle : {kRunThrottle / 2, kRunThrottle * 2, kRunThrottle / 2, 0U}) {
+    live.steps.push_back({.action = Action::kWait, .for_ms = DrawMs(rng, 200, 600)});
+    live.steps.push_back({.action = Action::kThrottle, .number = throttle});
+  }
+  for (const Action action : {Action::kSync, Action::kVerify, Action::kCutover}) {
+    live.steps.push_back({.action = action});
+  }
+  MigrationPlan& plan = options->migration.emplace();
+  plan.transfer = MigrationPlan::Transfer::kLive;
+  plan.shards = 2;
+  plan.clients = 2;
+  plan.ids = 30;
+  plan.load_ms = 1'000;
+  plan.live = LivePlanText(live);
+  FitPlanToRun(options);
+  options->knobs.sends_runs = true;
+  options->knobs.thresholds["backfill-run-throttle"] = kRunThrottle;
+  options->knobs.thresholds["backfill-page-keys"] = 4;
+}
+
 // The backfill is throttled at first, so that it often begins with log entries and ends with runs.
 void DrawBackfillInUpgrade(Random& rng, RunOptions* options) {
   using Action = LiveStep::Action;

@@ -111,8 +111,10 @@ class GroupCensus {
         !HasMajority([this](uint32_t node) { return caught_up_.contains(node); })) {
       return v1::GroupHealth::STALLED;
     }
-    return current_.size() < std::max(ReplicasWanted(), voters_.size()) ? v1::GroupHealth::SHORT
-                                                                        : v1::GroupHealth::WHOLE;
+    const bool lacks_voters =
+        current_.size() < ReplicasWanted() && !GRAPHDB_MUTANT("rule-H1.whole-has-all");
+    return lacks_voters || current_.size() < voters_.size() ? v1::GroupHealth::SHORT
+                                                            : v1::GroupHealth::WHOLE;
   }
 
   void FindLogs() {

@@ -292,7 +292,8 @@ Progress SortedBatch(control::JobRef job) {
     }
     if (copy.phase() != v1::COPY_RUNNING) co_return ImportReplacedError();
     if (step == 0) GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreSortedBatch(job, copy));
-    if (copy.versions_done() < batch.versions_before()) {
+    if (copy.versions_done() < batch.versions_before() &&
+        !GRAPHDB_MUTANT("rule-M9.batches-in-order")) {
       if (step > 0) co_return ProgressOf(copy, false);  // the client sends the batch again
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await AwaitEarlierBatches(job, token));
       continue;

@@ -3,12 +3,17 @@
 // Deterministic thread only.
 #pragma once
 
+#include <vector>
+
 #include "core/cluster/control/context.h"
 
 namespace graphdb::cluster::admin {
 
 // status.cc
 v1::NodeStatus OwnStatus(const control::Context& context);
+// See Node::HealthAmong.
+v1::ClusterHealth HealthAmong(const control::Context& context,
+                              const std::vector<const control::Context*>& answering);
 control::JobResult ClusterStatus(control::JobRef job);
 control::JobResult RaftStats(control::JobRef job);
 

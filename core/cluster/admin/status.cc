@@ -154,6 +154,13 @@ v1::NodeStatus UnreachableStatus(const control::Context& context, NodeId node) {
   return status;
 }
 
+void AddOwnKnowledge(const control::Context& context, std::vector<NodeReport>* reports) {
+  for (uint32_t i = 0; i < reports->size(); ++i) {
+    (*reports)[i].damage = context.host.DamageOf(NodeId(i));
+    (*reports)[i].link_is_faulty = context.router.HasFaultyLink(NodeId(i));
+  }
+}
+
 // Returns one report for each node number.
 Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
                                              v1::ClusterStatusRequest asked) {
@@ -175,10 +182,7 @@ Task<std::vector<NodeReport>> CollectReports(const control::Context& context,
     if (answer->has_replicas()) reports[i].replicas = answer->replicas();
   }
   co_await AskForMissingReplicas(context, &reports);
-  for (uint32_t i = 0; i < reports.size(); ++i) {
-    reports[i].damage = context.host.DamageOf(NodeId(i));
-    reports[i].link_is_faulty = context.router.HasFaultyLink(NodeId(i));
-  }
+  AddOwnKnowledge(context, &reports);
   co_return reports;
 }
 
@@ -215,6 +219,24 @@ v1::NodeStatus OwnStatus(const control::Context& context) {
   }
   AddFences(context, &status);
   return status;
+}
+
+v1::ClusterHealth HealthAmong(const control::Context& context,
+                              const std::vector<const control::Context*>& answering) {
+  std::vector<NodeReport> reports;
+  for (const PeerSpec& peer : context.options.peers) {
+    NodeReport& report = reports.emplace_back(NodeReport{peer.name, peer.removed});
+    for (const control::Context* const other : answering) {
+      if (peer.removed || other->identity.node != peer.name || !other->host.groups_started() ||
+          other->identity.cluster_id != context.identity.cluster_id) {
+        continue;
+      }
+      report.status = OwnStatus(*other);
+      report.replicas = OwnReplicaLogs(*other);
+    }
+  }
+  AddOwnKnowledge(context, &reports);
+  return JudgeHealth(context.host.Meta(), reports);
 }
 
 control::JobResult ClusterStatus(control::JobRef job) {

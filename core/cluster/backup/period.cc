@@ -79,7 +79,8 @@ std::optional<v1::BackupRange> PeriodOf(const v1::MetaStateView& meta) {
     if (!state.has_remains()) return std::nullopt;
     return ClipRange(state.remains(), kept, state.remains().last());
   }
-  const uint64_t from = std::max({LastChainFrom(state), state.usable_from(), kept.timestamp()});
+  const uint64_t chain = GRAPHDB_MUTANT("rule-B9.period-has-no-gap") ? 0 : LastChainFrom(state);
+  const uint64_t from = std::max({chain, state.usable_from(), kept.timestamp()});
   const v1::Moment& first = FirstFullFrom(state, std::min(from, LastFullAt(state)));
   v1::BackupRange period;
   period.set_history(state.fulls().rbegin()->history());

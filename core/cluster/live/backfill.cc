@@ -53,7 +53,7 @@ void Backfill::SetThrottle(uint64_t throttle, bool paused) {
 }
 
 void Backfill::Restart() {
-  next_.reset();
+  if (!GRAPHDB_MUTANT("rule-L8.restart-drops-page")) next_.reset();
   sent_.clear();
   run_.reset();
 }

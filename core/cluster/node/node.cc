@@ -11,7 +11,6 @@
 #include "core/cluster/admin/admin.h"
 #include "core/cluster/admin/import_yield.h"
 #include "core/cluster/admin/rebuild.h"
-#include "core/cluster/backup/state.h"
 #include "core/cluster/members/gray_watch.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/outage_watch.h"
@@ -69,15 +68,12 @@ class Node::Impl final : public PeerHandler,
   const RecordCache& records() const { return guarded_.records(); }
   GroupTable& groups() { return groups_; }
   const scrub::Scrubber& scrubber() const { return scrubber_; }
-  const NodeOptions& options() const { return options_; }
   void HandLeadership(ShardId group, NodeId to);
   StoreId member_store() const { return identity_.member_store(); }
   bool ready() const;
   bool shards_serve() const { return readiness_.FormingShards().empty(); }
   std::string WhyNotReady() const;
-  v1::BackupStatus backup() const {
-    return backup::StatusOf(Meta(), env_.clock.WallUnixMilliseconds());
-  }
+  const control::Context& context() const { return admin_.context(); }
 
   // PeerHandler and ControlHost
   bool declines_leadership() const override { return drainer_.started() || !IsFit(); }
@@ -550,14 +546,7 @@ bool Node::ready() const { return impl_->ready(); }
 bool Node::shards_serve() const { return impl_->shards_serve(); }
 std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
-v1::NodeFitness Node::fitness() const { return impl_->fitness(); }
-const std::vector<PeerSpec>& Node::peers() const { return impl_->options().peers; }
-v1::BackupStatus Node::backup() const { return impl_->backup(); }
-
-bool Node::holds_upgrade() const {
-  return impl_->holds_version() &&
-         impl_->Meta().cluster_version() < impl_->options().newest_version;
-}
+const control::Context& Node::context() const { return impl_->context(); }
 
 WorkStats Node::work() const { return impl_->gateway().work(); }
 
@@ -582,11 +571,6 @@ void Node::SetStatementListener(StatementListener listener) {
 
 void Node::SetImageListener(ImageListener listener) {
   impl_->gateway().SetImageListener(std::move(listener));
-}
-
-AdjacencyStats Node::adjacency() const {
-  const storage::AdjacencyCache& cache = impl_->Adjacency();
-  return {cache.hits(), cache.misses(), cache.lists(), cache.bytes()};
 }
 
 void Node::VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const {

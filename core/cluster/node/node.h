@@ -37,6 +37,10 @@
 
 namespace graphdb::cluster {
 
+namespace control {
+struct Context;
+}
+
 class Node {
  public:
   Node(NodeOptions options, env::Env& env);
@@ -87,6 +91,11 @@ class Node {
   // What this node has checked and found.
   v1::NodeScrub scrub() const;
   v1::NodeFitness fitness() const;
+  // Whether it hears that peer, but has found that messages between the two are lost.
+  bool HasFaultyLink(NodeId peer) const;
+  // The health that `cluster status` would report here if exactly these nodes of the same process
+  // answered, all at this instant. It has no side effect. Requires ready().
+  v1::ClusterHealth HealthAmong(const std::vector<const Node*>& nodes) const;
   // Whether it keeps the cluster version below that of its program.
   bool holds_upgrade() const;
   void VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const;
@@ -95,6 +104,9 @@ class Node {
 
  private:
   class Impl;
+
+  const control::Context& context() const;
+
   std::unique_ptr<Impl> impl_;
 };
 

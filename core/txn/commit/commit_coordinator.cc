@@ -404,8 +404,8 @@ void CommitCoordinator::ResolveAll(Effects* effects) {
 void CommitCoordinator::OnResolveReply(const Sent& sent, const commit_event::Reply& event,
                                        Effects* effects) {
   if (!event.ok || event.response.status() != v1::SHARD_OK) {
-    Retry(sent, effects);  // else the shards' janitors do it
-    return;
+    // After the last attempt, the shards' janitors do it.
+    if (Retry(sent, effects) || !GRAPHDB_MUTANT("rule-T6.abandoned-resolve")) return;
   }
   if (sent.kind != Kind::kResolve) return;
   if (++resolved_ + 1 == parts_.size()) Send({Kind::kFinish, home_, 0}, effects);

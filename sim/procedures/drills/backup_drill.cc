@@ -45,7 +45,7 @@ class BackupDrill {
     AwaitCurrent();
     if (console_.ok()) InterruptAFullSnapshot(console_);
     if (console_.ok()) DamageTheTarget();
-    if (console_.ok() && console_.rng().Chance(1, 4)) LoseTheHold();
+    if (console_.ok() && console_.rng().Chance(1, 2)) LoseTheHold();
     for (const Moment& moment : moments_) Check(moment);
     if (console_.ok() && console_.rng().Chance(2, 3)) OutliveALoss();
     console_.Insist(AdminCommand("backup { stop: true }"));
@@ -77,7 +77,12 @@ class BackupDrill {
     gaps_ = AwaitCurrent().gaps();
   }
 
-  v1::BackupStatus AwaitCurrent() { return AwaitCurrentBackup(console_); }
+  v1::BackupStatus AwaitCurrent() {
+    v1::BackupStatus status = AwaitCurrentBackup(console_);
+    const absl::Status flaw = CheckPromisedPeriod(world_.bucket().store, status);
+    console_.Expect(flaw.ok(), flaw.message());
+    return status;
+  }
 
   void Step() {
     if (console_.rng().Chance(1, 3)) console_.Disturb();

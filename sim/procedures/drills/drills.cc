@@ -47,6 +47,9 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kNodeCopy, .oracle = "twin", .run = &DrillNodeCopy},
     {.drill = Drill::kMovedCopy, .oracle = "twin", .run = &DrillMovedCopy},
     {.drill = Drill::kTwinCopy, .oracle = "twin", .run = &DrillTwinCopy},
+    {.drill = Drill::kExec, .oracle = "exec", .run = &DrillExec},
+    {.drill = Drill::kOutage, .oracle = "outage", .run = &DrillOutage},
+    {.drill = Drill::kBusy, .oracle = "degraded", .run = &DrillBusy},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

@@ -40,8 +40,11 @@ void DrillStalledEngine(Console& console);
 void DrillLossyNode(Console& console);
 void DrillLossyLink(Console& console);
 void DrillFreezes(Console& console);
+void DrillBusy(Console& console);
 void DrillGray(Console& console);  // the other gray failures
 void DrillNodeCopy(Console& console);
+void DrillExec(Console& console);
+void DrillOutage(Console& console);  // has no effect with fewer than five nodes or two shards
 // These four require a history, and that no other backup runs.
 void DrillClockJump(Console& console);
 void DrillClockRepeat(Console& console);

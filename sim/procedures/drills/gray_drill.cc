@@ -19,6 +19,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr Duration kRecoversWithin = Duration::Seconds(15);
+constexpr Duration kReturnsWithin = Duration::Milliseconds(17'500);  // a clock may be slow
 constexpr Duration kMeasuredFor = Duration::Seconds(4);
 constexpr Duration kThinkTime = Duration::Milliseconds(50);
 constexpr Duration kFaultLasts = Duration::Seconds(25);
@@ -80,11 +81,23 @@ class GrayDrill {
     CheckClaims(recovered);
     freezing_.reset();
     for (const NodeId node : console_.nodes()) world_.Cure(node);
+    if (ailment_ == Ailment::kSlowDisk) ExpectReturn();
     GRAPHDB_COVER("drill.gray_survived");
   }
 
  private:
   std::string Name() const { return NodeName(victim_); }
+
+  // The manual says that a node leads nothing for 15 s after its disk was slow.
+  void ExpectReturn() {
+    console_.RunFor(kReturnsWithin);
+    const v1::ClusterStatus status =
+        console_.Insist(AdminCommand("cluster_status {}")).admin().cluster_status();
+    if (!console_.ok()) return;
+    const std::string& note = status.nodes(static_cast<int>(victim_.value())).note();
+    console_.Expect(!absl::StrContains(note, "was slow"),
+                    Name() + " has a sound disk again, but says: " + note, {.nodes = {victim_}});
+  }
 
   // Acknowledged writes per second of one client.
   double Rate(Duration time, Duration think) {
@@ -161,7 +174,8 @@ class GrayDrill {
       case Ailment::kLosesUrgent:
         return LoseWithAll(FaultKind::kLoseUrgent, inwards, !inwards);
       case Ailment::kOneLink:
-        return Lose(FaultKind::kLoseLarge, victim_, console_.Pick(healthy_));
+        far_end_ = console_.Pick(healthy_);
+        return Lose(FaultKind::kLoseLarge, victim_, far_end_);
       case Ailment::kFreezes:
         freezing_ = std::make_shared<Duration>(Duration::Milliseconds(rng_.Between(1'400, 2'400)));
         return Freeze(freezing_);
@@ -192,6 +206,17 @@ class GrayDrill {
     }
   }
 
+  // Whether the faulty link keeps this node from a snapshot that it needs. It is then not ready.
+  bool LacksSnapshot(NodeId node) const {
+    bool lacks = false;
+    world_.VisitReplicas(victim_, [&](const ReplicaView& leader) {
+      world_.VisitReplicas(node, [&](const ReplicaView& view) {
+        lacks |= leader.is_leader && view.group == leader.group && view.last.Next() < leader.first;
+      });
+    });
+    return lacks && node == far_end_;
+  }
+
   void CheckClaims(const std::map<ShardId, Progress>& earlier) {
     const v1::ClusterStatus status =
         console_.Insist(AdminCommand("cluster_status {}")).admin().cluster_status();
@@ -203,7 +228,7 @@ class GrayDrill {
     CheckCurrent(status.health(), earlier);
     for (const NodeId node : ailment_ == Ailment::kAllDisksSlow ? console_.nodes() : healthy_) {
       const auto fault = status.nodes(static_cast<int>(node.value())).fitness().fault();
-      expect(fault == v1::NodeFitness::NONE && WhyNotReady(node).empty(),
+      expect(fault == v1::NodeFitness::NONE && (WhyNotReady(node).empty() || LacksSnapshot(node)),
              NodeName(node) + " is blamed: " + WhyNotReady(node));
     }
     if (ailment_ > Ailment::kFreezes) return;
@@ -225,6 +250,7 @@ class GrayDrill {
   Random& rng_ = console_.rng();
   const Ailment ailment_;
   NodeId victim_;
+  NodeId far_end_ = kNoNode;  // of a single faulty link
   std::vector<NodeId> healthy_;
   bool led_again_ = false;
   std::shared_ptr<Duration> freezing_;  // the length of each freeze, while there are more

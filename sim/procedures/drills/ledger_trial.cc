@@ -73,7 +73,8 @@ class LedgerTrial {
     console_.Insist(console_.Complete(
         CypherCommand(absl::StrCat("UNWIND range(1, ", kCustomers, ") AS i CREATE (:Customer)"))));
     console_.Insist(console_.Complete(CypherCommand("MATCH (n:Row) DELETE n")));
-    if (rng_.Chance(1, 3)) MeetStrangers();
+    if (rng_.Chance(2, 3)) MeetStrangers();
+    if (rng_.Chance(1, 3)) RunOvertaken();
     for (uint64_t left = 1 + rng_.Below(3); left > 0; --left) RunDisturbed();
     const LedgerCommand calm(console_, [] { return true; });
     const absl::StatusOr<ImportState> state = ledger_.Read(calm);
@@ -119,6 +120,19 @@ class LedgerTrial {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<Ledger> found, Ledger::FindUnfinished(command));
     for (const Ledger& ledger : found) GRAPHDB_RETURN_IF_ERROR(ledger.Remove(command));
     return absl::OkStatus();
+  }
+
+  // An equal command runs from its start to its end between two early requests of this one.
+  void RunOvertaken() {
+    console_.Note("import the files twice at once");
+    const LedgerCommand quick(console_, [] { return true; });
+    uint64_t lead = rng_.Chance(3, 4) ? 1 : 2;
+    const LedgerCommand slow(console_, [&] {
+      if (lead-- == 0) ExpectOk(Import(quick));
+      return true;
+    });
+    Import(slow).IgnoreError();
+    ExpectCount("MATCH (n) WHERE NOT n:Customer RETURN count(n)", rows_);
   }
 
   // NOLINTBEGIN(misc-no-recursion): the second command is not overtaken.

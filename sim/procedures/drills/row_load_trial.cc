@@ -2,8 +2,11 @@
 // sees all rows or none, and the database accepts writes once the load has ended or is aborted.
 // A load that yields lets every write succeed, whenever that arrives (rule M10).
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -126,11 +129,9 @@ class RowLoadTrial {
       v1::ClientRequest request;
       *request.mutable_batch() = file_.Batch();
       const CallResult written = console_.Settle(console_.Complete(request));
-      console_.ExpectAnswer(Succeeded(written) || console_.repeated(), "the rows were refused",
-                            written, "success");
+      console_.ExpectAnswer(Succeeded(written), "the rows were refused", written, "success");
     }
-    // An operator repeats a request without settling it, so a write may take effect twice.
-    ExpectTable("MATCH (n:Guest) RETURN count(DISTINCT n.i)", {{guests_}});
+    ExpectTable("MATCH (n:Guest) RETURN count(n)", {{guests_}});
     ExpectGraph(file_);
   }
 
@@ -254,6 +255,8 @@ class RowLoadTrial {
     const uint64_t batch = uint64_t{3} << rng_.Below(3);
     migrate::RowLoad load(call_, IdentityOf(file), target->constraints(),
                           {.new_sorter = [] { return std::make_unique<env::MemorySorter>(); },
+                           .background = std::bind_front(&RowLoadTrial::Defer, this),
+                           .second_call = call_,
                            .first_batch_versions = batch,
                            .batch_versions_max = 2 * batch});
     if (absl::Status added = file.AddTo(&load); !added.ok()) return {RowOutcome::kFailed, added};
@@ -261,19 +264,50 @@ class RowLoadTrial {
     return load.Store();
   }
 
+  // Stands for the CLI's threads. A batch may overtake its predecessor, or run beside it.
+  std::function<void()> Defer(std::function<void()> work) {
+    const uint64_t number = ++batches_;
+    deferred_[number] = std::move(work);
+    return [this, number] {
+      while (deferred_.contains(number)) SendDeferred();
+    };
+  }
+
+  void SendDeferred() {
+    if (deferred_.empty()) return;
+    const auto next = rng_.Chance(1, 3) ? std::prev(deferred_.end()) : deferred_.begin();
+    if (next != deferred_.begin()) GRAPHDB_COVER("run.batch_overtakes");
+    deferred_.extract(next).mapped()();
+  }
+
   absl::StatusOr<v1::AdminResponse> Call(const v1::AdminRequest& request) {
     finish_sent_ = finish_sent_ || request.import().has_finish();
     if (request.import().has_finish() && before_finish_) std::exchange(before_finish_, nullptr)();
     if (calls_before_writes_.has_value() && (*calls_before_writes_)-- == 0) StartWrites();
+    const v1::ImportBatch& batch = request.import().batch();
+    sent_.emplace(batch.versions_before(), batch.versions_done());
     if (calls_left_-- == 0) {
       console_.Abandon(AdminCommand(request));
       return absl::CancelledError("the client has ended");
     }
     uint64_t events = rng_.Chance(1, 6) ? rng_.Below(uint64_t{8} << rng_.Below(6)) : kUninterrupted;
+    uint64_t lead = rng_.Chance(3, 4) ? rng_.Below(uint64_t{4} << rng_.Below(6)) : kUninterrupted;
     const auto strike = [&](uint32_t, NodeId) {
       if (events-- == 0) Strike();
+      if (lead-- == 0) SendDeferred();
     };
-    return operator_.AdminCall({.after_event = strike})(request);
+    auto answer = operator_.AdminCall({.after_event = strike})(request);
+    if (answer.ok() && request.import().has_batch()) ExpectNoGap(answer->import());
+    return answer;
+  }
+
+  // A later run skips what the cluster says that it has.
+  void ExpectNoGap(const v1::ImportProgress& progress) {
+    uint64_t sent = 0;
+    for (const auto& [first, end] : sent_) sent = first <= sent ? std::max(sent, end) : sent;
+    console_.Expect(progress.versions_done() <= sent,
+                    "the cluster counts versions that it has not received",
+                    WithValues(AtMost(sent), absl::StrCat(progress.versions_done())));
   }
 
   void Strike() {
@@ -332,6 +366,9 @@ class RowLoadTrial {
   uint64_t calls_left_ = kUninterrupted;
   bool finish_sent_ = false;  // the rows may be visible from then on
   std::function<void()> before_finish_;
+  uint64_t batches_ = 0;
+  std::map<uint64_t, std::function<void()>> deferred_;  // by the number of the batch
+  std::set<std::pair<uint64_t, uint64_t>> sent_;        // ranges of versions
   bool yields_ = false;
   bool aborted_ = false;
   std::optional<uint64_t> calls_before_writes_;  // unset unless writes are still to begin

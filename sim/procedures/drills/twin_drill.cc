@@ -59,8 +59,14 @@ class DatabaseCopy {
     const bool loses_claims = !moved && rng_.Chance(2, 3);
     console_.Note(absl::StrCat("start a copy of the database", moved ? " at other addresses" : ""));
     Twin twin(console_, console_.nodes());
-    if (!loses_claims && rng_.Chance(1, 4)) AwaitCurrentBackup(console_);
+    if (!loses_claims && rng_.Chance(1, 5)) {
+      AwaitCurrentBackup(console_);
+    } else if (moved) {
+      // The copy comes up first.
+      for (const NodeId node : console_.nodes()) console_.Pause(node, kHeadStart);
+    }
     twin.Start(moved);
+    if (moved) twin.RunFor(kHeadStart);
     for (int round = 0; round < 14 && console_.ok(); ++round) {
       for (int slice = 0; slice < 20; ++slice) {
         if (loses_claims && round < 7) std::erase_if(bucket_.store.objects, IsClaim);
@@ -76,6 +82,7 @@ class DatabaseCopy {
   }
 
  private:
+  static constexpr Duration kHeadStart = Duration::Seconds(3);
   static constexpr size_t kOriginal = 0;
   static constexpr size_t kCopy = 1;
 
