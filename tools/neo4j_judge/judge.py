@@ -7,7 +7,7 @@ import random
 import re
 from typing import Callable
 
-from tools.neo4j_judge import known, writes
+from tools.neo4j_judge import known, variants
 from tools.neo4j_judge.bolt import TooLarge
 from tools.neo4j_judge.cases import Case
 from tools.neo4j_judge.compare import Aspect, Difference, differences
@@ -126,7 +126,7 @@ class Judge:
             return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
         try:
             return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
-                    self._excuse_of_order(finding))
+                    self._excuse_of_order(finding) or self._excuse_of_plan(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
 
@@ -135,7 +135,7 @@ class Judge:
         if not any("DELETE " in each.text for each in finding.difference.steps[:-1]):
             return ""
         case = dataclasses.replace(finding.case, statements=tuple(
-            map(writes.with_detached_nodes, finding.case.statements)))
+            map(variants.with_detached_nodes, finding.case.statements)))
         left = [each for each in differences(case, *self._run(case)) if not known.rule_for(each)]
         return "" if left else _LISTED + known.DELETED_ELEMENTS
 
@@ -168,7 +168,7 @@ class Judge:
             return self._run(
                 dataclasses.replace(case, statements=tuple(map(change, case.statements))))
         # GraphDB takes the items of SET row by row. Neo4j may take each item for all rows.
-        interleaves = any(map(writes.has_several_set_items, case.statements))
+        interleaves = any(map(variants.has_several_set_items, case.statements))
         for _ in range(_SHUFFLES if case.graph.nodes else 0):
             neo4j, graphdb = self._run(dataclasses.replace(case, graph=case.graph.shuffled(source)))
             if changes(finding.neo4j, neo4j):
@@ -176,28 +176,40 @@ class Judge:
             if interleaves and changes(finding.graphdb, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
         if interleaves:
-            if changes(finding.graphdb, variant(writes.with_reversed_rows)[1]):
+            if changes(finding.graphdb, variant(variants.with_reversed_rows)[1]):
                 return _LISTED + known.OVERLAPPING_ROWS
             # The second test keeps this from excusing a wrong order of the items within a row.
-            if (agree(finding.neo4j, variant(writes.with_one_clause_per_item)[1]) and
-                    (agree(*variant(writes.with_one_row_per_set)) or
-                     agree(*variant(writes.with_least_row_per_set)))):
+            if (agree(finding.neo4j, variant(variants.with_one_clause_per_item)[1]) and
+                    (agree(*variant(variants.with_one_row_per_set)) or
+                     agree(*variant(variants.with_least_row_per_set)))):
                 return _LISTED + known.OVERLAPPING_ROWS
         if case.writes:
             neo4j, graphdb = self._run(dataclasses.replace(case, eager=True))
             if not changes(neo4j, graphdb):
                 return _LISTED + known.OVERLAPPING_ROWS
-            if agree(finding.neo4j, variant(writes.with_set_row_by_row)[1]):
+            if agree(finding.neo4j, variant(variants.with_set_row_by_row)[1]):
                 return _LISTED + known.OVERLAPPING_ROWS
             for attempt in range(_SHUFFLES):
                 neo4j, graphdb = variant(
-                    functools.partial(writes.with_shuffled_rows, attempt=attempt))
+                    functools.partial(variants.with_shuffled_rows, attempt=attempt))
                 if neo4j.answers[-1].error.endswith("SyntaxError"):
                     break
                 if changes(finding.neo4j, neo4j):
                     return _UNSPECIFIED_ORDER
                 if interleaves and changes(finding.graphdb, graphdb):
                     return _LISTED + known.OVERLAPPING_ROWS
+        return ""
+
+    def _excuse_of_plan(self, finding: Finding) -> str:
+        """Looks for Neo4j giving GraphDB's very answer once the order of the work is stated."""
+        case = finding.case
+        for attempt in range(_SHUFFLES if case.writes else 0):
+            neo4j, _ = self._run(dataclasses.replace(case, eager=True, statements=tuple(
+                variants.with_stated_order(each, attempt) for each in case.statements)))
+            if neo4j.answers[-1].error != finding.graphdb.answers[-1].error:
+                break
+            if all(each.aspect in _STATIC for each in differences(case, neo4j, finding.graphdb)):
+                return _LISTED + known.OVERLAPPING_ROWS
         return ""
 
     def _excuse_of_part(self, finding: Finding) -> str:

@@ -182,6 +182,16 @@ class JudgeTest(unittest.TestCase):
                 1 if text.count("SET") == 2 else one_row if "LIMIT 1" in text else 2))
             self.assertEqual(judge.examine(writing) is None, excused)
 
+    def test_stated_order_is_an_excuse_only_if_neo4j_then_gives_the_same_answer(self):
+        update = join("SET", " ", series(", ", [join("a.i = a.i + v")]))
+        loop = join(join("FOREACH (", "v", " IN [1, 2] | "), series(" ", [update]), ")")
+        writing = Case(writes.GRAMMAR, (loop,), random_graph("1"), writes=True)
+        stated = "UNWIND [1, 2] AS v CALL (*) { WITH * CALL (*) { SET a.i = a.i + v } }"
+        for answer, excused in ((2, True), (3, False)):
+            judge = self.judge(lambda case, text: column(answer if stated in text else 1),
+                               lambda case, text: column(2))
+            self.assertEqual(judge.examine(writing) is None, excused)
+
     def test_write_that_depends_on_an_open_order_of_rows_is_unspecified(self):
         for source, excused in (("MATCH (a)", True), ("MATCH (a) WITH a ORDER BY a.id", False)):
             statement = series(" ", [source, join("DELETE a", kind="update")])

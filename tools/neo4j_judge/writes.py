@@ -6,7 +6,6 @@ if one row reads what another has written.
 
 import dataclasses
 import re
-from typing import Callable
 
 from tools.neo4j_judge import reads
 from tools.neo4j_judge.grammar import Drawing, Grammar, table
@@ -54,10 +53,10 @@ batches:
   IN TRANSACTIONS OF 1 ROW ON ERROR CONTINUE ;; IN TRANSACTIONS OF 2 ROWS ON ERROR BREAK
 """)
 GRAMMAR = Grammar({**reads.TEMPLATES, **_TEMPLATES}, reads.VALUES, null_share=0.02)
-_PATTERN = re.compile(r"MATCH |@arrow|\)-\[")
+PATTERN = re.compile(r"MATCH |@arrow|\)-\[")
 # In MERGE, Neo4j refuses subquery expressions, and its patterns see the writes of earlier rows.
 _MERGE_GRAMMAR = dataclasses.replace(GRAMMAR, templates={
-    kind: [each for each in templates if not _PATTERN.search(each)]
+    kind: [each for each in templates if not PATTERN.search(each)]
     for kind, templates in GRAMMAR.templates.items()})
 _SOURCES = {"source": {"a": "Node"}, "pair": {"a": "Node", "b": "Node"},
             "triple": {"a": "Node", "r": "Rel", "b": "Node"}}
@@ -174,73 +173,6 @@ class Writer(reads.Reader):
                 clause = self._create() if form == "create" else self._merge()
             clauses.append(join(clause, kind="update"))
         return clauses
-
-
-def with_reversed_rows(statement: Term) -> Term:
-    def flip(term: Term) -> Term:
-        if term.kind != "direction":
-            return term
-        return Term(("DESC" if term.text == "ASC" else "ASC",), term.kind)
-    return statement.mapped(flip)
-
-
-def has_several_set_items(statement: Term) -> bool:
-    return any(sum(child.kind == "setItem" for child in term.children) > 1
-               for term in statement.walk())
-
-
-def _with_set_clauses(statement: Term, change: Callable[[Term], Term]) -> Term:
-    """`change` gets the items of each SET clause that has several, and returns the clause."""
-    if statement.parts[:1] == ("SET",) and len(statement.children[0].parts) > 1:
-        return change(statement.children[0])
-    return dataclasses.replace(statement, parts=tuple(
-        part if isinstance(part, str) else _with_set_clauses(part, change)
-        for part in statement.parts))
-
-
-def with_one_clause_per_item(statement: Term) -> Term:
-    return _with_set_clauses(statement, lambda items: join("SET ", series(" SET ", items.parts)))
-
-
-def with_one_row_per_set(statement: Term) -> Term:
-    return _with_set_clauses(statement, lambda items: join("WITH * LIMIT 1 SET ", items))
-
-
-def with_least_row_per_set(statement: Term) -> Term:
-    """Like with_one_row_per_set, for servers that produce the rows in different orders."""
-    def least(items: Term) -> Term:
-        keys = [f"{name}.id" for name in sorted(set(re.findall(r"\b[nr]\d+\b", items.text)))]
-        return join(f"WITH * ORDER BY {', '.join(keys)} LIMIT 1 SET ", items)
-    return _with_set_clauses(statement, least)
-
-
-def with_set_row_by_row(statement: Term) -> Term:
-    """Lets the patterns in each SET see what it has written for earlier rows."""
-    if statement.parts[:1] == ("SET",) and _PATTERN.search(statement.text):
-        return join("WITH * CALL (*) { ", statement, " }")
-    return dataclasses.replace(statement, parts=tuple(
-        part if isinstance(part, str) else with_set_row_by_row(part) for part in statement.parts))
-
-
-def with_detached_nodes(statement: Term) -> Term:
-    return dataclasses.replace(statement, parts=tuple(
-        re.sub(r"((NO)?DETACH )?DELETE\b", "DETACH DELETE", part) if isinstance(part, str)
-        else with_detached_nodes(part) for part in statement.parts))
-
-
-def with_shuffled_rows(statement: Term, attempt: int) -> Term:
-    """Shuffles the rows of the first write, unless the statement has fixed their order."""
-    for at, part in enumerate(statement.parts):
-        if isinstance(part, str) or not any(each.kind == "update" for each in part.walk()):
-            continue
-        before = "".join(each.text for each in statement.children[:at])
-        if not statement.separator:
-            part = with_shuffled_rows(part, attempt)
-        elif "MATCH " in before and "ORDER BY" not in before:
-            part = join("WITH * ORDER BY rand() + ", Term((), parameter=(attempt,)), " ", part)
-        return dataclasses.replace(
-            statement, parts=(*statement.parts[:at], part, *statement.parts[at + 1:]))
-    return statement
 
 
 def statement(drawing: Drawing, auto_commit: bool) -> Term:
