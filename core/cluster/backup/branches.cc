@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "core/base/mutant.h"
@@ -76,6 +77,18 @@ Task<absl::Status> DropSideBranches(env::ObjectStore& store, Chain* chain, Retry
   }
   chain->logs.assign(kept.rbegin(), kept.rend());
   co_return absl::OkStatus();
+}
+
+Task<void> DropForeignFulls(env::ObjectStore& store, Chain* chain, Retry retry) {
+  if (chain->logs.empty() || GRAPHDB_MUTANT("rule-B12.own-fulls")) co_return;
+  std::vector<Piece> own;
+  auto log = chain->logs.begin();
+  for (const Piece& full : chain->fulls) {
+    while (log->to <= full.to && log + 1 != chain->logs.end()) ++log;
+    const bool continued = co_await IsContinuedBy(store, full, *log, retry);
+    if (continued) own.push_back(full);
+  }
+  if (!own.empty()) chain->fulls = std::move(own);
 }
 
 // A piece that cannot be read is reported when the restore gets to it.

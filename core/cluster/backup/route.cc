@@ -159,14 +159,15 @@ Task<absl::StatusOr<Stretch>> ShortestWay(env::ObjectStore& store, const Candida
                    " and the log after it come from two copies of a database"));
 }
 
-std::string WarnOfFork(const Notes& notes, const Piece& last, Timestamp at) {
+// Null if the history of `last` has not forked before `at`.
+const v1::BackupNote* FindFork(const Notes& notes, const Piece& last, Timestamp at) {
   for (const v1::BackupNote& note : notes) {
     if (note.kind() == v1::BackupNote::FORKED && note.history() == last.history &&
         note.timestamp() < at.value()) {
-      return HoleText(note);
+      return &note;
     }
   }
-  return "";
+  return nullptr;
 }
 
 std::string WarnOfMove(const Piece& last) {
@@ -214,10 +215,13 @@ std::vector<Stretch> StretchesOf(const Chain& chain) {
 
 Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry retry) {
   Notes notes;
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::vector<Chain> chains,
+  GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<Chain> chains,
                               co_await ListChains(store, retry, std::string(), &notes));
   std::vector<Candidate> candidates;
-  for (const Chain& chain : chains) {
+  for (Chain& chain : chains) {
+    if (!chain.logs.empty() && FindFork(notes, chain.logs.back(), kMaxTimestamp) != nullptr) {
+      co_await DropForeignFulls(store, &chain, retry);
+    }
     for (Stretch& stretch : StretchesOf(chain)) candidates.push_back({&chain, std::move(stretch)});
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Candidate* chosen, Choose(candidates, wish));
@@ -242,8 +246,8 @@ Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry 
     route.at = wish.moment->timestamp;
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(route.pieces, co_await ShortestWay(store, *chosen, route.at, retry));
-  if (std::string fork = WarnOfFork(notes, route.pieces.last(), route.at); !fork.empty()) {
-    route.warning = std::move(fork);
+  if (const v1::BackupNote* const fork = FindFork(notes, route.pieces.last(), route.at)) {
+    route.warning = HoleText(*fork);
   }
   co_return route;
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
+#include "core/cluster/backup/piece.h"
 #include "sim/model/restored.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/membership_answers.h"
@@ -50,13 +51,13 @@ class DatabaseCopy {
 
   // `moved`: the copy has other addresses.
   void Run(bool moved) {
-    console_.Insist(AdminCommand(
-        absl::StrCat("backup { start { url: '", kBucketUrl,
-                     "' flush_every_ms: 400 full_every_ms: ", rng_.Between(1'000, 8'000), " } }")));
-    AwaitCurrentBackup(console_);
+    console_.Insist(AdminCommand(absl::StrCat("backup { start { url: '", kBucketUrl,
+                                              "' flush_every_ms: 400 full_every_ms: ",
+                                              rng_.Between(1'000, moved ? 8'000 : 1'500), " } }")));
+    oldest_ = Timestamp(AwaitCurrentBackup(console_).oldest().timestamp());
     if (!console_.ok()) return;
     // Both then write for a while, as they do for one piece if they start at the same moment.
-    const bool loses_claims = !moved && rng_.Chance(2, 3);
+    const bool loses_claims = !moved && rng_.Chance(4, 5);
     console_.Note(absl::StrCat("start a copy of the database", moved ? " at other addresses" : ""));
     Twin twin(console_, console_.nodes());
     if (!loses_claims && rng_.Chance(1, 5)) {
@@ -131,6 +132,19 @@ class DatabaseCopy {
     }
   }
 
+  // Both databases have counted through the timestamps of the pieces that either has stored.
+  void CheckPieces(size_t writer, Timestamp newest) {
+    for (const auto& [name, bytes] : bucket_.store.objects) {
+      const auto object = cluster::backup::ParseObjectName(name);
+      if (!object || object->part != 0 || object->piece.to > newest) continue;
+      if (!object->piece.full && (object->piece.to < oldest_ || rng_.Chance(1, 2))) continue;
+      const absl::StatusOr<Restored> restored = RestoreMoment(bucket_.store, object->piece.to);
+      if (!console_.Expect(restored.ok(), restored.status().message())) return;
+      console_.Expect(MarkersIn(*restored, 1 - writer).empty(),
+                      "a restore to the end of " + name + " has writes of the stopped database");
+    }
+  }
+
   void Judge(Twin& twin, bool moved) {
     const std::optional<CallResult> answer = twin.Call(AdminCommand("backup { status: true }"));
     if (!console_.Expect(answer.has_value() && Succeeded(*answer), "the copy does not serve"))
@@ -148,7 +162,10 @@ class DatabaseCopy {
     console_.Expect(!moved || !stopped(kOriginal), "a copy has stopped the backup of its original");
     CheckRestore(Timestamp(), std::nullopt);
     for (const size_t side : {kOriginal, kCopy}) {
-      if (!stopped(side)) CheckRestore(Timestamp(statuses[side].newest().timestamp()), side);
+      if (stopped(side)) continue;
+      CheckRestore(Timestamp(statuses[side].newest().timestamp()), side);
+      CheckRestore(Timestamp(), side);
+      CheckPieces(side, Timestamp(statuses[side].newest().timestamp()));
     }
     if (moved || stopped(kOriginal)) {
       const v1::ClientResponse verified = console_.Insist(AdminCommand("backup { verify: true }"));
@@ -161,6 +178,7 @@ class DatabaseCopy {
   Console& console_;
   SimBucket& bucket_;
   Random& rng_ = console_.rng();
+  Timestamp oldest_;
   std::array<size_t, 2> sent_ = {};
   std::array<std::set<size_t>, 2> acknowledged_;
 };
