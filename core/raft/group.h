@@ -168,10 +168,11 @@ struct Status {
   FlatMap<ReplicaId, PeerStatus> peers;  // leader only; without self
 };
 
-// What is added to the election timeout.
-struct ExtraTime {
-  Duration campaign;  // before a follower campaigns
-  Duration quorum;    // before a leader that hears no quorum steps down
+// How the host adapts a group to a busy node or a faulty link. None of it affects safety.
+struct Allowances {
+  Duration campaign;  // is added to the timeout after which a follower campaigns
+  Duration quorum;    // is added to the timeout after which a leader without a quorum steps down
+  bool reads_ask_all = false;  // suspends Options::thrifty_reads
 };
 
 class Group {
@@ -227,8 +228,7 @@ class Group {
   bool Campaign();
   // A leader becomes a follower, because it could not hand over.
   void StepDown();
-  // Timeouts affect only liveness, so the host may extend them at any time.
-  void ExtendTimeouts(const ExtraTime& extra) { extra_ = extra; }
+  void Allow(const Allowances& allowances) { extra_ = allowances; }
   // Disaster recovery, which is not safe: commits the whole log, `command` unless it is empty, and
   // a config with this replica as the only voter. FailedPrecondition unless `term` is new here.
   absl::Status ForceAlone(Term term, NodeId node, std::string command);
@@ -414,7 +414,7 @@ class Group {
 
   // Elections.
   Instant election_deadline_;
-  ExtraTime extra_;
+  Allowances extra_;
   Instant leader_heard_;
   // Of leader_ in this term: the newest round of its appends, and of all that
   // claimed us. Older than the first, a beat claims nothing; it denies nothing

@@ -70,7 +70,7 @@ void Group::StartRound(bool urgent) {
   if (hard_.commit >= first_own_ || GRAPHDB_MUTANT("raft.read-before-own-commit")) {
     reads_.BeginRound(round_, hard_.commit);
   }
-  const bool thrifty = urgent && options_.thrifty_reads;
+  const bool thrifty = urgent && options_.thrifty_reads && !extra_.reads_ask_all;
   for (const auto& [id, progress] : progress_) {
     if (thrifty && !AsksForRead(id, progress)) continue;
     Message beat = To(id, MessageType::kHeartbeat);

@@ -25,12 +25,11 @@ constexpr const char* kEpilogues[] = {"none", "wipe-founder", "wipe-cut-off-foun
                                       "raft"};
 constexpr uint64_t kEpilogueCount = std::size(kEpilogues);
 constexpr const char* kDrills[] = {
-    "none",         "users",      "members",    "recover",   "rebuild",
-    "transfer",     "statements", "backup",     "zones",     "upgrade",
-    "abandon",      "health",     "scrub",      "slow-disk", "stalled-engine",
-    "lossy-node",   "lossy-link", "freezes",    "gray",      "clock-jump",
-    "clock-repeat", "node-copy",  "moved-copy", "twin-copy", "exec",
-    "outage",       "busy"};
+    "none",       "users",      "members",        "recover",    "rebuild",    "transfer",
+    "statements", "backup",     "zones",          "upgrade",    "abandon",    "health",
+    "scrub",      "slow-disk",  "stalled-engine", "lossy-node", "lossy-link", "freezes",
+    "gray",       "clock-jump", "clock-repeat",   "node-copy",  "moved-copy", "twin-copy",
+    "exec",       "outage",     "busy",           "lost-beats", "only-beats"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);

@@ -169,7 +169,9 @@ enum class Drill : uint8_t {
   kTwinCopy,
   kExec,
   kOutage,
-  kBusy
+  kBusy,
+  kLostBeats,
+  kOnlyBeats
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

@@ -15,6 +15,7 @@ namespace {
 constexpr uint32_t kLooksUntilStepDown = 5;
 // The others elect a leader meanwhile, unless they need this replica's log.
 constexpr int64_t kElectionsSatOut = 4;
+constexpr Duration kBeatsMissedAfter = Duration::Seconds(2);
 
 bool IsMajority(const raft::MemberSet& voters, absl::FunctionRef<bool(NodeId)> counts) {
   const auto count = absl::c_count_if(voters, [&](const auto& one) { return counts(one.second); });
@@ -61,9 +62,13 @@ bool GrayWatch::SeesSymptom() {
     seen = seen || host.leader_node() == kNoNode ||
            absl::c_any_of(host.raft()->StuckFollowers(), is_heard);
   });
-  // Heartbeats have a connection of their own.
+  // Heartbeats have a connection of their own, and either of the two may be dead.
+  const auto misses_beats = [this](NodeId node) {
+    return groups_.beats().SilenceOf(node) > kBeatsMissedAfter &&
+           !GRAPHDB_MUTANT("rule-H4.misses-beats");
+  };
   return seen || absl::c_any_of(OtherPeers(options_), [&](NodeId node) {
-           return is_heard(node) && !presence_.IsHeard(node);
+           return is_heard(node) && (!presence_.IsHeard(node) || misses_beats(node));
          });
 }
 
@@ -79,7 +84,7 @@ bool GrayWatch::OthersCanElect(const GroupHost& group) const {
   });
 }
 
-raft::ExtraTime GrayWatch::ExtraTimeOf(const GroupHost& group, bool gives_way) const {
+raft::Allowances GrayWatch::TimeoutsOf(const GroupHost& group, bool gives_way) const {
   if (gives_way) return {.campaign = options_.election_timeout * kElectionsSatOut, .quorum = {}};
   if (!load_.busy() || GRAPHDB_MUTANT("rule-H5.busy-waits-longer")) return {};
   GRAPHDB_COVER("cluster.busy_node_waits");
@@ -94,7 +99,12 @@ void GrayWatch::LookAt(GroupHost& group) {
   if (!group.running()) return;
   const bool gives_way =
       IsCutOffFrom(group) && OthersCanElect(group) && !GRAPHDB_MUTANT("rule-H4.steps-down");
-  group.raft()->ExtendTimeouts(ExtraTimeOf(group, gives_way));
+  raft::Allowances allowances = TimeoutsOf(group, gives_way);
+  // A voter may be the first to answer heartbeats, although the rounds of reads never reach it.
+  const auto is_faulty = [this](const auto& voter) { return links_.IsFaulty(voter.second); };
+  allowances.reads_ask_all = absl::c_any_of(group.raft()->config().voters, is_faulty) &&
+                             !GRAPHDB_MUTANT("rule-H4.reads-ask-all");
+  group.raft()->Allow(allowances);
   uint32_t& looks = looks_cut_off_[group.group()];
   looks = gives_way && group.is_leader() ? looks + 1 : 0;
   if (looks < kLooksUntilStepDown) return;

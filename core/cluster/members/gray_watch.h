@@ -41,7 +41,7 @@ class GrayWatch {
   bool SeesSymptom();
   bool IsCutOffFrom(const GroupHost& group) const;
   bool OthersCanElect(const GroupHost& group) const;
-  raft::ExtraTime ExtraTimeOf(const GroupHost& group, bool gives_way) const;
+  raft::Allowances TimeoutsOf(const GroupHost& group, bool gives_way) const;
   void LookAt(GroupHost& group);
 
   const NodeOptions& options_;

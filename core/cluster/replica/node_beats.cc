@@ -154,12 +154,18 @@ void NodeBeats::OnClaims(NodeId from, const raft::Beat& beat) {
   answers_ = nullptr;
   if (!reply.groups.empty()) Send(from, std::move(reply), beat.kind == raft::Beat::Kind::kAll);
   if (beat.kind != raft::Beat::Kind::kAll) return;
+  beat_heard_[from] = env_.clock.Monotonic();
   auto claim = beat.groups.begin();
   for (const auto& [shard, group] : groups_) {
     while (claim != beat.groups.end() && claim->shard < shard) ++claim;
     if (claim != beat.groups.end() && claim->shard == shard) continue;
     group->OnUnclaimed(beat.from, beat.round);
   }
+}
+
+Duration NodeBeats::SilenceOf(NodeId node) const {
+  const auto heard = beat_heard_.find(node);
+  return heard == beat_heard_.end() ? Duration() : env_.clock.Monotonic() - heard->second;
 }
 
 bool NodeBeats::Answer(const raft::Message& answer) {

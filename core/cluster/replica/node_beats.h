@@ -56,6 +56,8 @@ class NodeBeats final : public raft::Liveness {
   void BeatAll();
   // REQUIRES: raft::IsBeat(bytes).
   void OnBeat(NodeId from, absl::string_view bytes);
+  // The time since the last periodic beat of that node; zero if it has sent none.
+  Duration SilenceOf(NodeId node) const;
 
   raft::Round Begin(raft::Round last) override;
   bool Beat(NodeId to, const raft::Message& beat, bool urgent) override;
@@ -85,6 +87,7 @@ class NodeBeats final : public raft::Liveness {
   bool beating_ = false;
   FlatMap<ReplicaId, Peer> peers_;
   FlatMap<ReplicaId, uint64_t> intervals_unnamed_;  // since each peer was last named a group
+  FlatMap<NodeId, Instant> beat_heard_;
   // While the claims of one beat are stepped.
   std::vector<raft::Beat::Group>* answers_ = nullptr;
 };

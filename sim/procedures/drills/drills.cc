@@ -50,6 +50,8 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kExec, .oracle = "exec", .run = &DrillExec},
     {.drill = Drill::kOutage, .oracle = "outage", .run = &DrillOutage},
     {.drill = Drill::kBusy, .oracle = "degraded", .run = &DrillBusy},
+    {.drill = Drill::kLostBeats, .oracle = "degraded", .run = &DrillLostBeats},
+    {.drill = Drill::kOnlyBeats, .oracle = "degraded", .run = &DrillOnlyBeats},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

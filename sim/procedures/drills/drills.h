@@ -40,6 +40,8 @@ void DrillStalledEngine(Console& console);
 void DrillLossyNode(Console& console);
 void DrillLossyLink(Console& console);
 void DrillFreezes(Console& console);
+void DrillLostBeats(Console& console);
+void DrillOnlyBeats(Console& console);
 void DrillBusy(Console& console);
 void DrillGray(Console& console);  // the other gray failures
 void DrillNodeCopy(Console& console);

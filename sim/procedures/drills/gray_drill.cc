@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
 #include "core/cluster/node/node.h"
+#include "sim/model/batches.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/procedures.h"
 
@@ -24,6 +25,8 @@ constexpr Duration kMeasuredFor = Duration::Seconds(4);
 constexpr Duration kThinkTime = Duration::Milliseconds(50);
 constexpr Duration kFaultLasts = Duration::Seconds(25);
 constexpr uint64_t kTermsMax = 5;  // of one group, from the start of the fault
+constexpr uint64_t kReadNodes = 4;
+constexpr uint64_t kUnusedIds = 750'000'000;
 constexpr size_t kTextBytes = 500;
 constexpr uint32_t kLargeAbove = 400;
 
@@ -34,9 +37,9 @@ enum class Ailment : uint8_t {
   kLosesLarge,
   kLosesLargeOneWay,
   kLosesOrdinary,
+  kLosesUrgent,
   kFreezes,
   // These need not be blamed on the node.
-  kLosesUrgent,
   kOneLink,
   kAllDisksSlow,
 };
@@ -56,20 +59,21 @@ class GrayDrill {
   void Run() {
     const ShardId shard(static_cast<uint16_t>(rng_.Below(console_.shards())));
     victim_ = world_.LeaderOf(shard).value_or(NodeId(0));
+    // The last node often leads nothing, so that no election points to its fault.
+    if (ailment_ == Ailment::kLosesUrgent && rng_.Chance(3, 4)) victim_ = console_.nodes().back();
     healthy_ = console_.AllBut(victim_);
     console_.SetGateways(healthy_);
-    const double normal = Rate(kMeasuredFor / 3, kThinkTime);
+    const double normal = WriteRate(kMeasuredFor / 3, kThinkTime);
+    const double normal_reads = ReadRate(kMeasuredFor / 16);
     const std::map<ShardId, Progress> before = Look();
     console_.Note(absl::StrCat("gray failure ", static_cast<int>(ailment_), " of ", Name()));
     Strike();
-    Rate(kRecoversWithin, kThinkTime * 8);
+    // Frequent appends make up for lost heartbeats, and so hide the fault.
+    WriteRate(kRecoversWithin, kThinkTime * (ailment_ == Ailment::kLosesUrgent ? 2 : 8));
     const std::map<ShardId, Progress> recovered = Look();
-    const double degraded = Rate(kMeasuredFor, kThinkTime);
+    ExpectHalf("writes", normal, WriteRate(kMeasuredFor, kThinkTime));
+    ExpectHalf("reads", normal_reads, ReadRate(kMeasuredFor / 4));
     if (!console_.ok()) return;
-    console_.Expect(ailment_ == Ailment::kAllDisksSlow || 2 * degraded >= normal,
-                    "clients of the healthy nodes have not got half of their rate back",
-                    WithValues(absl::StrCat("at least ", normal / 2, " writes a second"),
-                               absl::StrCat(degraded), {.nodes = {victim_}}));
     for (const auto& [group, now] : Look()) {
       const uint64_t terms = now.term.value() - before.at(group).term.value();
       console_.Expect(terms <= kTermsMax,
@@ -99,19 +103,36 @@ class GrayDrill {
                     Name() + " has a sound disk again, but says: " + note, {.nodes = {victim_}});
   }
 
-  // Acknowledged writes per second of one client.
-  double Rate(Duration time, Duration think) {
-    const v1::ClientRequest write = CypherCommand(absl::StrCat(
-        "UNWIND [1, 2] AS i CREATE (:Drill {text: '", std::string(kTextBytes, 'x'), "'})"));
+  void ExpectHalf(const char* requests, double normal, double degraded) {
+    console_.Expect(ailment_ == Ailment::kAllDisksSlow || 2 * degraded >= normal,
+                    absl::StrCat("clients of the healthy nodes have not got half of their rate of ",
+                                 requests, " back"),
+                    WithValues(absl::StrCat("at least ", normal / 2, " a second"),
+                               absl::StrCat(degraded), {.nodes = {victim_}}));
+  }
+
+  double WriteRate(Duration time, Duration think) {
+    const std::string text(kTextBytes, 'x');
+    return Rate(CypherCommand("UNWIND [1, 2] AS i CREATE (:Drill {text: '" + text + "'})"), time,
+                think);
+  }
+
+  double ReadRate(Duration time) {
+    v1::ClientRequest read;
+    for (uint64_t id = 1; id <= kReadNodes; ++id) AddGetNode(read.mutable_batch(), kUnusedIds + id);
+    return Rate(read, time, kThinkTime / 5);
+  }
+
+  // The successful requests per second of one client.
+  double Rate(v1::ClientRequest request, Duration time, Duration think) {
+    request.set_timeout_ms(1000);
     const Duration begun = world_.now();
-    int written = 0;
+    int succeeded = 0;
     while (console_.ok() && world_.now() < begun + time) {
-      v1::ClientRequest request = write;
-      request.set_timeout_ms(1000);
-      if (Succeeded(console_.Call(console_.DrawGateway(), request))) ++written;
+      if (Succeeded(console_.Call(console_.DrawGateway(), request))) ++succeeded;
       console_.RunFor(think);
     }
-    return written * 1e3 / static_cast<double>((world_.now() - begun).milliseconds() + 1);
+    return succeeded * 1e3 / static_cast<double>((world_.now() - begun).milliseconds() + 1);
   }
 
   std::map<ShardId, Progress> Look() const {
@@ -262,14 +283,15 @@ void DrillSlowDisk(Console& console) { GrayDrill(console, {Ailment::kSlowDisk}).
 void DrillStalledEngine(Console& console) { GrayDrill(console, {Ailment::kStalledEngine}).Run(); }
 void DrillLossyLink(Console& console) { GrayDrill(console, {Ailment::kOneLink}).Run(); }
 void DrillFreezes(Console& console) { GrayDrill(console, {Ailment::kFreezes}).Run(); }
+void DrillLostBeats(Console& console) { GrayDrill(console, {Ailment::kLosesUrgent}).Run(); }
+void DrillOnlyBeats(Console& console) { GrayDrill(console, {Ailment::kLosesOrdinary}).Run(); }
 
 void DrillLossyNode(Console& console) {
-  GrayDrill(console, {Ailment::kLosesLarge, Ailment::kLosesLargeOneWay, Ailment::kLosesOrdinary})
-      .Run();
+  GrayDrill(console, {Ailment::kLosesLarge, Ailment::kLosesLargeOneWay}).Run();
 }
 
 void DrillGray(Console& console) {
-  GrayDrill(console, {Ailment::kStalledDisk, Ailment::kLosesUrgent, Ailment::kAllDisksSlow}).Run();
+  GrayDrill(console, {Ailment::kStalledDisk, Ailment::kAllDisksSlow}).Run();
 }
 
 }  // namespace graphdb::sim
