@@ -7,6 +7,7 @@ namespace graphdb::sim {
 void Backups::StartOn(Side side) {
   if (clients_ || !deployment_.forms_cluster()) return;
   side_ = side;
+  collected_before_ = deployment_.observer(side).collected().versions();
   clients_.emplace(deployment_.world(side)).Start();
 }
 
@@ -33,8 +34,11 @@ bool Backups::Finish() {
 bool Backups::Check() {
   const env::KvReader* const engine = deployment_.FinalEngine(side_);
   if (!clients_ || engine == nullptr) return true;
-  return deployment_.Check(
-      side_, clients_->Judge(*engine, deployment_.observer(side_).collected().versions()));
+  // No client can see what was collected before it began. A backfill may have removed the later
+  // versions of those keys, so the model would take them for the newest.
+  CollectWatch::Versions collected = deployment_.observer(side_).collected().versions();
+  for (const auto& [key, value] : collected_before_) collected.erase(key);
+  return deployment_.Check(side_, clients_->Judge(*engine, collected));
 }
 
 }  // namespace graphdb::sim

@@ -30,6 +30,7 @@ class Backups final : public Activity {
   Deployment& deployment_;
   Side side_ = Side::kCluster;
   std::optional<HistoryClients> clients_;
+  CollectWatch::Versions collected_before_;
 };
 
 }  // namespace graphdb::sim

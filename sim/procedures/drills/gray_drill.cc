@@ -178,7 +178,7 @@ class GrayDrill {
 
   void Strike() {
     const Duration sync = Duration::Milliseconds(rng_.Between(300, 480));
-    const bool inwards = rng_.Chance(1, 2);
+    const bool inwards = rng_.Chance(1, ailment_ == Ailment::kLosesUrgent ? 4 : 2);
     switch (ailment_) {
       case Ailment::kSlowDisk:
         return console_.Strike(FaultKind::kSlowDisk, victim_, sync);
