@@ -40,23 +40,24 @@ Features FeaturesOf(const RunResult& result, const std::vector<std::string>& pai
 Exploration::Exploration(const ExploreOptions& options)
     : options_(options),
       pairs_(options.first_seed + kPairSeedsOffset),
-      next_seed_(options.first_seed) {}
+      lanes_(options.aims_at, options.first_seed, options.last_seed) {}
 
 std::optional<uint64_t> Exploration::SeedForPair(size_t position) {
   if (!options_.seeks_pairs_after.has_value() || position % 4 != 2) return std::nullopt;
-  if (next_seed_ - options_.first_seed < *options_.seeks_pairs_after) return std::nullopt;
+  if (seeds_of_range_ < *options_.seeks_pairs_after) return std::nullopt;
   return pairs_.NextSeed();
 }
 
 Exploration::Round Exploration::Next() {
   Round round;
-  while (round.size() < kRound && !exhausted_) {
-    if (const std::optional<uint64_t> seed = SeedForPair(round.size())) {
-      round.push_back(*seed);
-      continue;
+  while (round.size() < kRound) {
+    std::optional<uint64_t> seed = SeedForPair(round.size());
+    if (!seed.has_value()) {
+      seed = lanes_.NextSeed();
+      if (!seed.has_value()) break;
+      ++seeds_of_range_;
     }
-    round.push_back(next_seed_);
-    exhausted_ = next_seed_++ == options_.last_seed;
+    round.push_back(*seed);
   }
   return round;
 }

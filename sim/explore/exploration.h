@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/explore/feature_lanes.h"
 #include "sim/explore/pair_seeker.h"
 #include "sim/run/run.h"
 
@@ -29,6 +30,8 @@ struct ExploreOptions {
   uint64_t last_seed = ~uint64_t{0};
   // After this many seeds, every fourth trial is for a pair of features that has not met.
   std::optional<uint64_t> seeks_pairs_after = {};
+  // If it is not empty, the seeds with these features come first.
+  FeatureWeights aims_at = {};
 };
 
 using Features = std::vector<uint32_t>;  // hashes, sorted, each once
@@ -57,8 +60,8 @@ class Exploration {
 
   const ExploreOptions options_;
   PairSeeker pairs_;
-  uint64_t next_seed_;
-  bool exhausted_ = false;
+  FeatureLanes lanes_;
+  uint64_t seeds_of_range_ = 0;  // that have been tried
   std::set<uint32_t> seen_;
   size_t novel_runs_ = 0;
 };

@@ -33,7 +33,9 @@ bool ParseFeatures(absl::string_view text, Features* features) {
 std::string JournalHead(const ExploreOptions& options, absl::string_view commit,
                         absl::string_view mutant) {
   return absl::StrCat("graphdb-explore 1 commit=", commit, " first=", options.first_seed,
-                      " last=", options.last_seed, " guided=0 mutant=", mutant, "\n");
+                      " last=", options.last_seed, " guided=0 mutant=", mutant,
+                      options.aims_at.empty() ? "" : " aims=",
+                      absl::StrJoin(options.aims_at, ",", absl::PairFormatter(":")), "\n");
 }
 
 std::string FormatJournalLine(const JournalLine& line) {

@@ -166,6 +166,8 @@ CommandSpec Explore() {
               {"--seeds", "A..B", "Run every seed from A to B"},
               {"--seconds", "S", "Search for S seconds of wall time"},
               {"--seed-base", "B", "With --seconds: the first seed (default: 1)"},
+              {"--changed", "BASE",
+               "Prefer the runs that reach the code changed since commit BASE (default: 60 s)"},
               {"--guided", "yes|no", "Accepted for older scripts; it has no effect"},
               {"--out", "DIR",
                "Keep failures and a journal in DIR; the same command resumes a stopped search"},
@@ -180,6 +182,7 @@ CommandSpec Explore() {
           R"(Examples:
   graphdb-sim explore --seeds 1..500 --json report.json
   graphdb-sim explore --seconds 600 --seed-base 1000000 --out findings
+  graphdb-sim explore --changed HEAD
 
 Exit status: 0 no failure, 1 a run failed, 2 usage error, 3 a run was undecided.)"};
 }

@@ -43,6 +43,11 @@ absl::Status SetOption(absl::string_view option, absl::string_view value, Explor
     return value == "yes" || value == "no" ? absl::OkStatus()
                                            : Expected(option, value, "yes or no");
   }
+  if (option == "--changed") {
+    GRAPHDB_ASSIGN_OR_RETURN(to->changed, ChangedCode::Since(std::string(value)));
+    to->options.aims_at = to->changed->Weights(ReachTable::BuiltIn());
+    return absl::OkStatus();
+  }
   if (option == "--mutate") {
     GRAPHDB_ASSIGN_OR_RETURN(to->mutant, MutantId(value));
     return absl::OkStatus();
@@ -65,7 +70,14 @@ absl::StatusOr<ExploreArguments> ParseExploreArguments(const GivenOptions& args)
     given.insert(option);
     GRAPHDB_RETURN_IF_ERROR(SetOption(option, value, &arguments));
   }
-  if (given.count("--seeds") + given.count("--seconds") == 0) {
+  if (arguments.changed.has_value() && given.count("--seeds") == 0) {
+    constexpr uint32_t kSecondsForChanges = 60;
+    if (given.count("--seconds") == 0) arguments.seconds = kSecondsForChanges;
+    if (given.count("--seed-base") == 0) {
+      arguments.options.first_seed = arguments.changed->first_seed();
+    }
+  }
+  if (given.count("--seeds") == 0 && arguments.seconds == 0) {
     return absl::InvalidArgumentError("explore requires --seeds A..B or --seconds S");
   }
   if (given.count("--seeds") + given.count("--seed-base") == 2) {

@@ -1,14 +1,16 @@
 // The command line of graphdb-sim explore.
 //
-// Plain values; thread-safe.
+// One thread, because --changed runs git.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "sim/explore/exploration.h"
+#include "sim/tool/changed_code.h"
 #include "sim/tool/command_line.h"
 
 namespace graphdb::sim {
@@ -24,6 +26,7 @@ struct ExploreArguments {
   bool out_given = true;   // false: what another exploration left there may go
   std::string mutant;
   std::string commit;
+  std::optional<ChangedCode> changed;
 };
 
 // InvalidArgument: names the argument, its value and what was expected.

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "nlohmann/json.hpp"
@@ -23,6 +24,7 @@
 #include "sim/swarm/swarm.h"
 #include "sim/tool/arguments.h"
 #include "sim/tool/campaign.h"
+#include "sim/tool/conditions.h"
 #include "sim/tool/explore_arguments.h"
 #include "sim/tool/feature_report.h"
 #include "sim/tool/out_folder.h"
@@ -61,6 +63,7 @@ class Explorer {
         factory_(factory),
         statements_(statements),
         exploration_(arguments.options),
+        changed_(arguments.changed),
         started_(WallSeconds()) {}
 
   int Main() {
@@ -75,6 +78,7 @@ class Explorer {
       return kUsage;
     }
     if (!WriteJson()) return kUsage;
+    if (changed_.has_value()) TellAims();
     WatchForStop();
     // What the journal holds is told even where no time is left.
     while (!Over() || (!StopAsked() && trials_ < out_.done().size())) {
@@ -132,7 +136,7 @@ class Explorer {
         [&](uint64_t i) {
           const double before = CpuSeconds();
           RunResult result = Execute(round[i]);
-          result.attachment = absl::StrCat(CpuSeconds() - before);
+          result.attachment = absl::StrCat(CpuSeconds() - before, " ", SeenConditions());
           return result;
         },
         [&](const RunResult& result) {
@@ -151,7 +155,9 @@ class Explorer {
     line.message = result.message;
     for (const auto& [probe, count] : result.cover) out_.Reach(probe);
     std::vector<std::string> pairs;
-    if (double cpu = 0; statements_ && absl::SimpleAtod(result.attachment, &cpu)) {
+    const std::pair<std::string, std::string> cpu_and_seen = absl::StrSplit(result.attachment, ' ');
+    if (changed_.has_value()) changed_->NoteRun(cpu_and_seen.second);
+    if (double cpu = 0; statements_ && absl::SimpleAtod(cpu_and_seen.first, &cpu)) {
       features_.AddRun(seed, cpu);
       pairs = PairsMet(seed, result);
     }
@@ -254,6 +260,7 @@ class Explorer {
                          {"probes_never_hit", NeverHit(KnownProbes(), out_.probes())},
                          {"pairs_met", out_.pairs()},
                          {"pairs_never_met", features_.PairsNeverMet()},
+                         {"changes_unreached", ChangesUnreached()},
                          {"stopped", !complete_}};
     std::ofstream file(arguments_.json);
     file << report.dump(2, ' ', /*ensure_ascii=*/true, Json::error_handler_t::replace) << "\n";
@@ -274,6 +281,30 @@ class Explorer {
                 absl::StrJoin(after_all, " ").c_str());
   }
 
+  void TellAims() const {
+    const FeatureWeights& aims = arguments_.options.aims_at;
+    const auto name = [](std::string* out, const auto& aim) { *out += aim.first; };
+    std::printf("changed functions in core: %zu; features: %s\n", changed_->scopes(),
+                aims.empty() ? "all" : absl::StrJoin(aims, " ", name).c_str());
+    std::fflush(stdout);
+  }
+
+  std::vector<std::string> ChangesUnreached() const {
+    if (!changed_.has_value()) return {};
+    return changed_->Unreached(ReachTable::BuiltIn());
+  }
+
+  void TellChanges() const {
+    const std::vector<std::string> unreached = ChangesUnreached();
+    std::printf("changed code that no run reached: %zu\n", unreached.size());
+    for (const std::string& line : unreached) std::printf("  %s\n", line.c_str());
+    const std::vector<std::string> unobserved = changed_->UnobservedFiles();
+    if (unobserved.empty()) return;
+    std::printf("changed files that this build does not observe%s: %s\n",
+                ConditionRecords().empty() ? " (tools/dev sim builds one that does)" : "",
+                absl::StrJoin(unobserved, " ").c_str());
+  }
+
   int Conclude() {
     complete_ = !StopAsked();
     const bool written = WriteJson();
@@ -282,8 +313,12 @@ class Explorer {
         "%s",
         totals_.Summary(WallSeconds() - started_, CpuSeconds(), PeakMemoryKb(), arguments_.jobs)
             .c_str());
-    if (statements_) std::printf("%s", features_.Text().c_str());
-    TellProbes();
+    if (changed_.has_value()) {
+      TellChanges();  // Most features and probes are left out on purpose.
+    } else {
+      if (statements_) std::printf("%s", features_.Text().c_str());
+      TellProbes();
+    }
     if (StopAsked()) {
       std::printf("stopped after %llu trials%s\n", static_cast<unsigned long long>(trials_),
                   arguments_.out.empty() ? "" : "; run the same command to resume");
@@ -297,6 +332,7 @@ class Explorer {
   const ProgramFactory& factory_;
   const bool statements_;
   Exploration exploration_;
+  std::optional<ChangedCode> changed_;
   OutFolder out_;
   FeatureReport features_{out_.pairs()};
   Totals totals_;  // of the trials of this process

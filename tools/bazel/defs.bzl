@@ -87,9 +87,27 @@ def _symbol_lint(name):
         ],
     )
 
+def _instrumentation():
+    """Returns the options that tools/blind_spots/instrument.sh can switch on for this package."""
+    if not native.existing_rule("instrumented"):
+        native.config_setting(
+            name = "instrumented",
+            define_values = {"instrument_" + native.package_name().replace("/", "_"): "on"},
+        )
+    return select({
+        ":instrumented": [
+            "-fpass-plugin=$(CONDITION_PASS)",
+            "-gline-tables-only",
+            "-fno-discard-value-names",
+        ],
+        "//conditions:default": [],
+    })
+
 def graphdb_cc_library(name, srcs = [], copts = [], deps = [], testonly = False, **kwargs):
     """A library; one of core has its symbols checked as well."""
     copts = (_COPTS if testonly else _PRODUCT_COPTS) + copts
+    if native.package_name().startswith("core/"):
+        copts += _instrumentation()
     hdrs, link_all = kwargs.get("hdrs", []), kwargs.get("alwayslink", False)
     kwargs.update(_compiled(name, srcs, copts, deps, hdrs, testonly, link_all = link_all))
     cc_library(

@@ -12,7 +12,11 @@ from pathlib import Path
 
 import join_sources
 
-_ZONE_NAMES = "core/graph/zone_names.inc"  # The build generates it; here one name is enough.
+# Stand-ins for the files that the build generates.
+_GENERATED = {
+    "core/graph/zone_names.inc": '"UTC",\n',
+    "sim/explore/known_reach.h": 'inline constexpr char kKnownReach[] = "";\n',
+}
 _INCLUDE = re.compile(r'^#\s*include\s*"([^"]+)"', re.MULTILINE)
 _SOURCED = re.compile(r"# shellcheck source=(\S+)")
 _SHELL = re.compile(r"#!.*\b(?:ba|da)?sh\b|# shellcheck shell=")
@@ -114,7 +118,7 @@ class ClangTidy(Analyzer):
     def prepare(self) -> None:
         protos = sorted(f"{folder}/{file.name}" for folder in ("proto", "bench", "sim/tool")
                         for file in self.root.glob(f"{folder}/*.proto"))
-        content = "\0".join([_ZONE_NAMES, *(path + self.text(path) for path in protos)])
+        content = "\0".join([*_GENERATED, *(path + self.text(path) for path in protos)])
         self._generated = self.cache / f"proto-{hashlib.sha256(content.encode()).hexdigest()}"
         if self._generated.exists() or not protos:
             return
@@ -123,8 +127,9 @@ class ClangTidy(Analyzer):
             subprocess.run(["protoc", "-I.", f"--cpp_out={folder}", f"--grpc_out={folder}",
                             "--plugin=protoc-gen-grpc=/usr/bin/grpc_cpp_plugin", *protos],
                            cwd=self.root, check=True)
-            Path(folder, _ZONE_NAMES).parent.mkdir(parents=True)
-            Path(folder, _ZONE_NAMES).write_text('"UTC",\n')
+            for name, text in _GENERATED.items():
+                Path(folder, name).parent.mkdir(parents=True)
+                Path(folder, name).write_text(text)
             os.rename(folder, self._generated)
         except OSError:
             if not self._generated.exists():  # Otherwise a concurrent run was faster.
@@ -163,7 +168,8 @@ class ClangTidy(Analyzer):
         headers = "|".join(re.escape(header) for header in sorted(reported))
         return ["--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({headers})$", path,
                 "--", "-xc++", "-std=c++20", "-DNDEBUG", "-w", "-ferror-limit=0",
-                "-fdelayed-template-parsing", "-iquote", ".", "-iquote", str(self._generated)]
+                "-fdelayed-template-parsing", "-iquote", ".", "-iquote", str(self._generated),
+                "-isystem", "/usr/include/llvm-19", "-isystem", "/usr/include/llvm-c-19"]
 
     def findings(self, path: str) -> str:
         return self._findings_of(self.execute(path))
