@@ -273,7 +273,7 @@ absl::Status Parser::ParseSetLabels(SetItem& item) {
   item.target = NewExpr(ExprKind::kVariable, item.begin);
   GRAPHDB_ASSIGN_OR_RETURN(item.target->name, TakeName("a variable"));
   Take();
-  GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr labels, ParseLabels(/*alternatives=*/!before_bar_));
+  GRAPHDB_ASSIGN_OR_RETURN(const ExprPtr labels, ParseLabels(end_bar_));
   GRAPHDB_ASSIGN_OR_RETURN(item.value, TakeDynamicNames(*labels));
   item.labels = std::move(labels->names);
   return labels->args.size() > 1 ? Unexpected("labels, each behind a ':'") : absl::OkStatus();

@@ -83,12 +83,12 @@ Parser::ExprOr Parser::Finish(ExprPtr expr, uint32_t inner) {
   return expr;
 }
 
-Parser::ExprOr Parser::ParseExpression(bool before_bar) {
+Parser::ExprOr Parser::ParseExpression(uint32_t end_bar) {
   NestingGuard guard(*this);
   GRAPHDB_RETURN_IF_ERROR(guard.Check());
-  const bool outer = std::exchange(before_bar_, before_bar);
+  const uint32_t outer = std::exchange(end_bar_, end_bar);
   ExprOr expr = ParseLogical(ExprKind::kOr);
-  before_bar_ = outer;
+  end_bar_ = outer;
   return expr;
 }
 
@@ -423,9 +423,9 @@ Parser::ExprOr Parser::ParseListComprehension(uint32_t begin) {
   expr->args.resize(3);
   GRAPHDB_ASSIGN_OR_RETURN(expr->name, TakeVariable());
   Take();  // IN
-  GRAPHDB_ASSIGN_OR_RETURN(expr->args[0], ParseExpression(/*before_bar=*/true));
+  GRAPHDB_ASSIGN_OR_RETURN(expr->args[0], ParseExpression(kAnyBar));
   if (TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(expr->args[1], ParseExpression(/*before_bar=*/true));
+    GRAPHDB_ASSIGN_OR_RETURN(expr->args[1], ParseExpression(BarBeforeProjection(*this, *expr)));
   }
   if (TryTake(TokenKind::kPipe)) {
     GRAPHDB_ASSIGN_OR_RETURN(expr->args[2], ParseExpression());
@@ -441,7 +441,7 @@ Parser::ExprOr Parser::ParsePatternComprehension(uint32_t begin) {
   GRAPHDB_ASSIGN_OR_RETURN(*expr->pattern, ParsePathPattern(PatternUse::kInExpression));
   expr->args.resize(2);
   if (TryKeyword(Keyword::kWhere)) {
-    GRAPHDB_ASSIGN_OR_RETURN(expr->args[0], ParseExpression(/*before_bar=*/true));
+    GRAPHDB_ASSIGN_OR_RETURN(expr->args[0], ParseExpression(BarBeforeProjection(*this, *expr)));
   }
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kPipe, "WHERE or '|'"));
   GRAPHDB_ASSIGN_OR_RETURN(expr->args[1], ParseExpression());
@@ -526,7 +526,7 @@ Parser::ExprOr Parser::ParseReduce() {
   GRAPHDB_ASSIGN_OR_RETURN(std::string variable, TakeVariable());
   expr->names = {std::move(accumulator), std::move(variable)};
   GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kIn, "IN"));
-  GRAPHDB_ASSIGN_OR_RETURN(expr->args[1], ParseExpression(/*before_bar=*/true));
+  GRAPHDB_ASSIGN_OR_RETURN(expr->args[1], ParseExpression(kAnyBar));
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kPipe, "'|'"));
   GRAPHDB_ASSIGN_OR_RETURN(expr->args[2], ParseExpression());
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "')'"));

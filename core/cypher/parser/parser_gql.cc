@@ -110,7 +110,7 @@ Parser::ExprOr Parser::ParseAllReduce() {
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kComma, "','"));
   GRAPHDB_ASSIGN_OR_RETURN(const std::string item, TakeVariable());
   GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kIn, "IN"));
-  GRAPHDB_ASSIGN_OR_RETURN(parts.emplace_back(), ParseExpression(/*before_bar=*/true));
+  GRAPHDB_ASSIGN_OR_RETURN(parts.emplace_back(), ParseExpression(kAnyBar));
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kPipe, "'|'"));
   GRAPHDB_ASSIGN_OR_RETURN(parts.emplace_back(), ParseExpression());
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kComma, "',' and a predicate"));

@@ -22,6 +22,15 @@
 
 namespace graphdb::cypher {
 
+// An `end_bar` is the offset from which a '|' ends the expression, as in a comprehension or
+// reduce(). One before that offset, or in brackets, separates labels or types.
+inline constexpr uint32_t kAnyBar = 0;
+inline constexpr uint32_t kNoBar = ~uint32_t{0};
+
+// parser_bars.cc
+// The `end_bar` of a comprehension's condition, which begins at the next token.
+uint32_t BarBeforeProjection(const TokenReader& in, const Expr& comprehension);
+
 // parser_gql.cc
 bool AtLabelExpression(const TokenReader& in, size_t ahead);
 // Takes the LABELED after IS, unless that is the name of the label.
@@ -32,7 +41,7 @@ absl::Status SkipUse(TokenReader& in);
 absl::Status SkipHints(TokenReader& in);
 
 // parser_types.cc
-absl::StatusOr<ValueType> ParseType(TokenReader& in, bool alternatives);
+absl::StatusOr<ValueType> ParseType(TokenReader& in, uint32_t end_bar = kNoBar);
 
 class Parser : private TokenReader {
  public:
@@ -157,7 +166,7 @@ class Parser : private TokenReader {
 
   // parser_labels.cc
   bool TryLabelsStart();
-  ExprOr ParseLabels(bool alternatives);
+  ExprOr ParseLabels(uint32_t end_bar = kNoBar);
   ExprOr ParseLabelsTogether();
   ExprOr ParseLabelTest();
   ExprOr ParseDynamicLabel();
@@ -189,8 +198,7 @@ class Parser : private TokenReader {
 
   // Expressions (parser_expression.cc).
   static std::optional<Op> ComparisonOp(TokenKind kind);
-  // `before_bar`: a '|' ends it, as in a comprehension or reduce(), unless it stands in brackets.
-  ExprOr ParseExpression(bool before_bar = false);
+  ExprOr ParseExpression(uint32_t end_bar = kNoBar);
   ExprOr ParseLogical(ExprKind kind);
   ExprOr ParseNot();
   ExprOr ParseComparison();
@@ -239,8 +247,8 @@ class Parser : private TokenReader {
   uint32_t deepest_ = 0;
   std::vector<ParameterUse> parameters_;
   bool reads_csv_position_ = false;
-  bool before_bar_ = false;   // of the expression at hand
-  bool in_subquery_ = false;  // which may end with a reading clause
+  uint32_t end_bar_ = kNoBar;  // of the expression at hand
+  bool in_subquery_ = false;   // which may end with a reading clause
 };
 
 }  // namespace graphdb::cypher

@@ -45,15 +45,14 @@ std::vector<std::string> AlternativesOf(const ExprPtr& labels) {
 
 }  // namespace
 
-// :A, :A:B, :A&!B, :A|B or :(A|B)&C, after the first ':' or IS. Where '|' means something else,
-// `alternatives` stand in brackets only.
-Parser::ExprOr Parser::ParseLabels(bool alternatives) {
+// :A, :A:B, :A&!B, :A|B or :(A|B)&C, after the first ':' or IS.
+Parser::ExprOr Parser::ParseLabels(uint32_t end_bar) {
   ExprPtr any = NewExpr(ExprKind::kOr, PreviousEnd() - 1);
   do {
     TryTake(TokenKind::kColon);  // A|:B
     GRAPHDB_ASSIGN_OR_RETURN(ExprPtr all, ParseLabelsTogether());
     any->args.push_back(std::move(all));
-  } while (alternatives && TryTake(TokenKind::kPipe));
+  } while (Peek().begin < end_bar && TryTake(TokenKind::kPipe));
   if (any->args.size() == 1) return std::move(any->args[0]);
   ExprPtr labels = NewExpr(ExprKind::kHasLabels, any->begin);
   labels->args.resize(1);
@@ -79,7 +78,7 @@ Parser::ExprOr Parser::ParseLabelTest() {
   NestingGuard guard(*this);
   GRAPHDB_RETURN_IF_ERROR(guard.Check());
   if (TryTake(TokenKind::kLeftParen)) {
-    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr test, ParseLabels(true));
+    GRAPHDB_ASSIGN_OR_RETURN(ExprPtr test, ParseLabels());
     GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kRightParen, "'&', '|' or ')'"));
     return test;
   }
@@ -138,7 +137,7 @@ Parser::ExprOr Parser::TestOfVariable(ExprPtr test, const std::string& variable)
 }
 
 Parser::ExprOr Parser::ParseLabelPredicate(ExprPtr element, uint32_t begin) {
-  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(!before_bar_));
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(end_bar_));
   labels->begin = begin;
   if (!IsDynamic(*labels)) {
     labels->args[0] = std::move(element);
@@ -173,7 +172,7 @@ absl::Status Parser::RequireLabels(ExprPtr labels, Element& element) {
 }
 
 absl::Status Parser::ParseNodeLabels(NodePattern& node, PatternUse use) {
-  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(true));
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels());
   node.labels = std::exchange(labels->names, {});
   if (use == PatternUse::kWritten) {
     GRAPHDB_ASSIGN_OR_RETURN(node.dynamic_labels, TakeDynamicNames(*labels));
@@ -186,7 +185,7 @@ absl::Status Parser::ParseNodeLabels(NodePattern& node, PatternUse use) {
 
 absl::Status Parser::ParseRelationshipTypes(RelationshipPattern& relationship, PatternUse use) {
   if (At(TokenKind::kRightBracket)) return Unexpected("a relationship type");
-  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels(true));
+  GRAPHDB_ASSIGN_OR_RETURN(ExprPtr labels, ParseLabels());
   relationship.types = AlternativesOf(labels);
   if (!relationship.types.empty()) return absl::OkStatus();
   if (use != PatternUse::kWritten) return RequireLabels(std::move(labels), relationship);

@@ -65,7 +65,7 @@ Parser::ExprOr Parser::ParseIs(ExprPtr operand, uint32_t begin) {
   if (At(TokenKind::kColon) || AtWord("TYPED")) {
     if (Take().kind == TokenKind::kColon)
       GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kColon, "'::'"));
-    GRAPHDB_ASSIGN_OR_RETURN(ValueType type, ParseType(*this, !before_bar_));
+    GRAPHDB_ASSIGN_OR_RETURN(ValueType type, ParseType(*this, end_bar_));
     test->kind = ExprKind::kIsTyped;
     test->name = type.Text();
     test->type = std::make_shared<ValueType>(std::move(type));

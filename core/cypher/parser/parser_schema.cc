@@ -144,7 +144,7 @@ absl::Status ParseRequirement(TokenReader& in, graph::IndexDefinition& index) {
     in.Take();
     if (has_colons) in.Take();
     const uint32_t begin = in.Peek().begin;
-    GRAPHDB_ASSIGN_OR_RETURN(const ValueType type, ParseType(in, /*alternatives=*/true));
+    GRAPHDB_ASSIGN_OR_RETURN(const ValueType type, ParseType(in));
     index.kind = IndexKind::kType;
     index.types = StoredTypesOf(type);
     if (index.types != 0) return absl::OkStatus();

@@ -92,7 +92,7 @@ absl::StatusOr<ForeachClause> Parser::ParseForeach() {
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kLeftParen, "'('"));
   GRAPHDB_ASSIGN_OR_RETURN(loop.variable, TakeVariable());
   GRAPHDB_RETURN_IF_ERROR(ExpectKeyword(Keyword::kIn, "IN"));
-  GRAPHDB_ASSIGN_OR_RETURN(loop.list, ParseExpression(/*before_bar=*/true));
+  GRAPHDB_ASSIGN_OR_RETURN(loop.list, ParseExpression(kAnyBar));
   GRAPHDB_RETURN_IF_ERROR(Expect(TokenKind::kPipe, "'|'"));
   GRAPHDB_ASSIGN_OR_RETURN(SingleQuery body, ParseSingleQuery());
   for (const Clause& clause : body.clauses) {

@@ -81,14 +81,14 @@ absl::StatusOr<ValueType> ParseTypeName(TokenReader& in) {
   }
   GRAPHDB_RETURN_IF_ERROR(in.Expect(
       TokenKind::kLess, list ? "'<' and a type" : "a type, such as INTEGER or LIST<STRING>"));
-  GRAPHDB_ASSIGN_OR_RETURN(ValueType inner, ParseType(in, true));
+  GRAPHDB_ASSIGN_OR_RETURN(ValueType inner, ParseType(in));
   GRAPHDB_RETURN_IF_ERROR(in.Expect(TokenKind::kGreater, "'|' or '>'"));
   return list ? ListOfType(std::move(inner)) : std::move(inner);
 }
 
 }  // namespace
 
-absl::StatusOr<ValueType> ParseType(TokenReader& in, bool alternatives) {
+absl::StatusOr<ValueType> ParseType(TokenReader& in, uint32_t end_bar) {
   TokenReader::NestingGuard guard(in);
   GRAPHDB_RETURN_IF_ERROR(guard.Check());
   ValueType all;
@@ -98,7 +98,7 @@ absl::StatusOr<ValueType> ParseType(TokenReader& in, bool alternatives) {
     GRAPHDB_ASSIGN_OR_RETURN(ValueType one, ParseTypeName(in));
     GRAPHDB_ASSIGN_OR_RETURN(one, ParseTypeSuffixes(in, std::move(one)));
     all.Add(std::move(one));
-  } while (alternatives && in.TryTake(TokenKind::kPipe));
+  } while (in.Peek().begin < end_bar && in.TryTake(TokenKind::kPipe));
   return all;
 }
 
