@@ -126,9 +126,20 @@ class Judge:
             return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
         try:
             return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
-                    self._excuse_of_order(finding) or self._excuse_of_plan(finding))
+                    self._excuse_of_order(finding) or self._excuse_of_plan(finding) or
+                    self._excuse_without_later_statements(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
+
+    def _excuse_without_later_statements(self, finding: Finding) -> str:
+        """They cannot cause the difference, but may fail in the variants that would explain it."""
+        case = finding.case
+        needed = len(finding.difference.steps) - 1  # The first step is BEGIN.
+        if not 0 < needed < len(case.statements) or finding.difference.aspect is Aspect.GRAPH:
+            return ""
+        shorter = self._reproduce(dataclasses.replace(case, statements=case.statements[:needed]),
+                                  finding.difference)
+        return self._excuse(shorter) if shorter else ""
 
     def _excuse_of_deletion(self, finding: Finding) -> str:
         """Looks for a statement that meets the relationships of a node that is already deleted."""
