@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
@@ -172,7 +173,9 @@ Task<v1::ClientResponse> ClientEntry::Impl::ShiftedRead(v1::ClientRequest reques
   if (IsTransient(last.error()))
     co_return co_await ReadAtPrimary(std::move(request), reply, backlog);
   GRAPHDB_COVER("live.read_shifted");
-  if (compares && last.error().code() == 0) {
+  // Other comparisons may have begun while the read ran.
+  const bool has_room = comparing_ < kComparisonsMax || GRAPHDB_MUTANT("prop-P28.few-comparisons");
+  if (compares && has_room && last.error().code() == 0) {
     ++comparing_;
     Spawn(Compare(std::move(at_fresh), result, stream), [this, stream](bool compared) {
       --comparing_;
@@ -215,6 +218,7 @@ Task<v1::ClientResponse> ClientEntry::Impl::ReadAtPrimary(v1::ClientRequest requ
 
 Task<bool> ClientEntry::Impl::Compare(v1::ClientRequest request, Hash128 own_result,
                                       uint64_t stream) {
+  GRAPHDB_CHECK_SIM(comparing_ <= kComparisonsMax) << comparing_ << " reads are being compared";
   const uint64_t timestamp = request.routing().read_at();
   Hash128 result;
   bool failed = false;

@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/feed_state.h"
@@ -88,6 +89,8 @@ Task<absl::Status> BeginFeed(const control::Context& context, v1::MetaStateView 
   if (!GRAPHDB_MUTANT("rule-B7.begins-above-unlogged")) {
     hold.set_begin(std::max(hold.begin(), unlogged));
   }
+  GRAPHDB_CHECK_SIM(hold.begin() >= std::max(follow.through(), follow.primary().begin()))
+      << "the feed would begin at " << hold.begin() << ", before commits that are not logged";
   GRAPHDB_COVER("live.feed_followed");
   co_return (
       co_await control::RecordFeedHold(context, meta, hold, follow.primary().cursor_history()))
@@ -106,6 +109,59 @@ Task<absl::Status> RenameFeed(const control::Context& context, v1::MetaStateView
     return absl::OkStatus();
   };
   co_return (co_await control::UpdateCell<v1::FeedState>(context, meta, rename)).status();
+}
+
+// Whether the last recorded use of the feed is recent enough at `now_ms` of the meta group's clock.
+bool IsRenewed(const control::Context& context, const v1::FeedState& feed, uint64_t now_ms) {
+  const auto retention_ms =
+      static_cast<uint64_t>(context.options.history.changes_retention.milliseconds());
+  return !feed.has_hold() ||
+         feed.used_ms() + retention_ms / control::kFeedRenewalsPerRetention >= now_ms;
+}
+
+// Unlike NoteFeedUse, it does not rely on this node's replica of the meta group. The clock of a
+// stalled replica stands still, so a renewal would never seem due.
+Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const control::Context& context,
+                                                  v1::MetaStateView meta) {
+  const v1::MetaStateView& own = context.host.Meta();
+  if (GRAPHDB_MUTANT("rule-B7.renews-by-leader") &&
+      IsRenewed(context, own.feed(), own.past().clock_ms())) {
+    co_return meta;
+  }
+  const control::CellEdit<v1::FeedState> renew = [&context](const v1::MetaStateView& now,
+                                                            v1::FeedState* state) {
+    const uint64_t now_ms = now.past().clock_ms();
+    if (!IsRenewed(context, *state, now_ms)) state->set_used_ms(now_ms);
+    return absl::OkStatus();
+  };
+  co_return co_await control::UpdateCell<v1::FeedState>(context, std::move(meta), renew);
+}
+
+// Begins, renames or renews the follower's feed. A renewal updates `facts->meta`.
+SideResult ContinueFeed(const control::Context& context, FeedFacts* facts, v1::FollowFeed follow) {
+  v1::SideReply reply = FeedReply(context, *facts);
+  bool stored_earlier = false;
+  for (const v1::ShardControlReply& one : facts->shards) {
+    if (!shard::Follows(one.live().role(), follow.stream())) reply.set_refused(true);
+    stored_earlier = stored_earlier || one.live().stored_earlier();
+  }
+  if (reply.refused() || !reply.feed().obstacle().empty()) co_return reply;
+  if (!facts->HasIntactHold()) {
+    reply.mutable_feed()->set_not_ready(stored_earlier && follow.earlier_below() == 0);
+    if (reply.feed().not_ready()) co_return reply;
+    const absl::Status begun = co_await BeginFeed(context, facts->meta, follow);
+    if (absl::IsFailedPrecondition(begun)) {
+      reply.mutable_feed()->set_obstacle("has refused a hold; see `graphdb-cli hold list`");
+      co_return reply;
+    }
+    GRAPHDB_CO_RETURN_IF_ERROR(begun);
+  } else if (reply.feed().cursor_history() != follow.primary().cursor_history()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await RenameFeed(context, facts->meta, follow.primary()));
+  } else {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(facts->meta, co_await RenewFeed(context, facts->meta));
+    co_return reply;
+  }
+  co_return co_await ReadFeed(context);
 }
 
 }  // namespace
@@ -142,30 +198,16 @@ SideResult FollowFeed(const control::Context& context, v1::FollowFeed follow) {
       !absl::c_all_of(history, absl::ascii_isxdigit)) {
     co_return absl::InvalidArgumentError("the description of the primary's feed is malformed");
   }
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const FeedFacts facts, co_await ReadFeedFacts(context));
-  v1::SideReply reply = FeedReply(context, facts);
-  bool stored_earlier = false;
-  for (const v1::ShardControlReply& one : facts.shards) {
-    if (!shard::Follows(one.live().role(), follow.stream())) reply.set_refused(true);
-    stored_earlier = stored_earlier || one.live().stored_earlier();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(FeedFacts facts, co_await ReadFeedFacts(context));
+  const bool renews = facts.HasIntactHold() && control::CursorHistory(facts.meta.feed()) == history;
+  const uint64_t asked_ms = facts.meta.past().clock_ms();
+  GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply, co_await ContinueFeed(context, &facts, follow));
+  if (renews && !reply.refused() && reply.feed().obstacle().empty()) {
+    GRAPHDB_CHECK_SIM(IsRenewed(context, facts.meta.feed(), asked_ms))
+        << "the follower's feed was last used at " << facts.meta.feed().used_ms()
+        << " ms, and was not renewed at " << asked_ms << " ms";
   }
-  if (reply.refused() || !reply.feed().obstacle().empty()) co_return reply;
-  if (!facts.HasIntactHold()) {
-    reply.mutable_feed()->set_not_ready(stored_earlier && follow.earlier_below() == 0);
-    if (reply.feed().not_ready()) co_return reply;
-    const absl::Status begun = co_await BeginFeed(context, facts.meta, follow);
-    if (absl::IsFailedPrecondition(begun)) {
-      reply.mutable_feed()->set_obstacle("has refused a hold; see `graphdb-cli hold list`");
-      co_return reply;
-    }
-    GRAPHDB_CO_RETURN_IF_ERROR(begun);
-  } else if (reply.feed().cursor_history() != history) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await RenameFeed(context, facts.meta, follow.primary()));
-  } else {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await control::NoteFeedUse(context));
-    co_return reply;
-  }
-  co_return co_await ReadFeed(context);
+  co_return reply;
 }
 
 }  // namespace graphdb::cluster::live

@@ -76,6 +76,7 @@ v1::AssignRole AssignmentOf(const Context& context, const v1::LiveState& state, 
 void EnterPhase(v1::MigrationPhase phase, v1::LiveState* state) {
   state->set_phase(phase);
   state->set_epoch(state->epoch() + 1);
+  if (HasEnded(*state) && !GRAPHDB_MUTANT("rule-M3.end-clears-pause")) state->clear_paused();
 }
 
 void BeginStream(v1::MigrationPhase phase, uint64_t base, v1::LiveState* state) {

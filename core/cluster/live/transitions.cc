@@ -116,7 +116,6 @@ Changed Abort(Order order, v1::LiveState* state) {
   state->set_cluster_released(state->phase() == v1::MIGRATION_STARTING);
   EnterPhase(v1::MIGRATION_ABORTED, state);
   StopShiftingReads(state);
-  state->clear_paused();
   state->clear_problem();
   return Record(std::move(order), "abort", "", state);
 }
@@ -131,7 +130,6 @@ Changed Finalize(Order order, v1::LiveState* state) {
         "migration with `graphdb-cli migrate abort`");
   }
   EnterPhase(v1::MIGRATION_FINALIZED, state);
-  state->clear_paused();
   state->clear_problem();
   return Record(std::move(order), "finalize", "", state);
 }

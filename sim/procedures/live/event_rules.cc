@@ -141,6 +141,7 @@ bool Model::Verify() {
 bool Model::End(const v1::MigrationAuditEntry& entry) {
   const bool allowed = IsRunning(state_);
   const bool cut_over = state_.cluster_is_primary();
+  state_.clear_paused();
   if (entry.event() == "abandoned") {
     state_.set_abandoned(cut_over);
     state_.set_cluster_is_primary(false);
@@ -154,7 +155,6 @@ bool Model::End(const v1::MigrationAuditEntry& entry) {
   Enter(finalizes ? v1::MIGRATION_FINALIZED : v1::MIGRATION_ABORTED);
   ReturnReads();
   // An abort with a detail is the driver's, which has found that the start is impossible.
-  if (entry.detail().empty()) state_.clear_paused();
   state_.set_problem(entry.detail());
   return allowed && cut_over == finalizes && (steady || !finalizes);
 }
