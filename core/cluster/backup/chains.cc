@@ -97,11 +97,15 @@ void BeginAtSwitch(const NextChain& next, const v1::BackupState& before, v1::Bac
 
 Task<absl::Status> BeginNow(const Context& context, v1::MetaStateView meta) {
   const std::string token = meta.backup().token();
+  const uint64_t through = meta.backup().through().timestamp();
   const std::string history = control::HistoryOf(meta).id;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::StandingHold hold, co_await control::TakeStandingHold(
                                                                context, v1::HOLD_BACKUP, history));
   const Edit record = [&](const v1::MetaStateView&, v1::BackupState* state) {
     if (!state->running() || state->has_hold() || state->token() != token) return absl::OkStatus();
+    // Another leader has begun and ended a chain meanwhile. With the older hold, a full snapshot of
+    // that chain would pass for the base of this one.
+    if (state->through().timestamp() != through) return absl::OkStatus();
     if (state->waiting() || HasReachedEnd(*state)) {
       RecordNote(MakeNote(Note::BEGINS_LATE, history, Timestamp(hold.begin())), state);
     }

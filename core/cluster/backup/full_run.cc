@@ -1,5 +1,6 @@
 #include "core/cluster/backup/full_run.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -254,7 +255,8 @@ Task<absl::Status> FullRun::RecordCheckpoint() {
     if (known && state->running_full().full().parts() >= writer_.parts()) return absl::OkStatus();
     run_.set_finishing(state->running_full().finishing());
     *state->mutable_running_full() = run_;
-    state->set_last_full_begun(at);
+    // The chain of a later switch may have begun beside this snapshot.
+    state->set_last_full_begun(std::max(state->last_full_begun(), at));
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());

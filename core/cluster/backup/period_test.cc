@@ -153,6 +153,17 @@ TEST(PeriodTest, ALostSnapshotIsNeverTheHorizonOfPruning) {
   EXPECT_GT(backup.state().full_wanted(), 25U);
 }
 
+TEST(PeriodTest, DamageInAnotherHistoryIsNoLoss) {
+  SmallBackup backup;
+  Survey survey;
+  for (const auto& [name, bytes] : backup.store.objects) survey.Add({name, bytes.size()});
+  Piece foreign = SmallBackup::PieceAt(900, 1000);
+  foreign.history = std::string(32, 'b');
+  survey.AddFault({foreign, "it is damaged"});
+  const auto period = PeriodOf(backup.meta);
+  EXPECT_FALSE(survey.Compare(backup.state().fulls(), Timestamp(), period).has_value());
+}
+
 // Fails the calls whose numbers lie in a range.
 class OutageStore final : public env::ObjectStore {
  public:

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 
 namespace graphdb::cluster::backup {
 namespace {
@@ -126,6 +127,13 @@ void Survey::Narrow(const std::vector<const Piece*>& intact, const v1::BackupRan
 
 std::optional<Loss> Survey::Compare(const Fulls& fulls, Timestamp expired_below,
                                     const std::optional<v1::BackupRange>& period) {
+  // `backup verify` also reads the other histories in the target, whose timestamps are unrelated.
+  std::erase_if(faults_, [this](const Fault& fault) {
+    const Piece& piece = fault.piece;
+    const auto is_own = [&piece](const Listed& one) { return one.piece.history == piece.history; };
+    return !logs_.contains({piece.history, piece.chain}) && absl::c_none_of(fulls_, is_own) &&
+           !GRAPHDB_MUTANT("rule-B9.own-faults");
+  });
   Loss loss;
   std::vector<const Piece*> intact;
   const uint64_t first = period.has_value() ? period->first().timestamp() : UINT64_MAX;
