@@ -3,8 +3,11 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
+#include "core/storage/keys.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -46,6 +49,33 @@ SideResult Store(StreamEnds ends, v1::ApplyCopy copy) {
   co_return co_await ApplyToFollower(std::move(ends), std::move(copy), false);
 }
 
+uint64_t TalliedKeys(const v1::CopyTally& tally) {
+  uint64_t keys = tally.other_keys();
+  for (const v1::CopyTally::Shard& shard : tally.shards()) {
+    keys += shard.nodes() + shard.relationships();
+  }
+  return keys;
+}
+
+// A page has one live version of each of its keys, which ascend from `from` to its own end.
+void CheckBackfillPage(const v1::SideReply& page, const std::string& from, uint64_t copy_at) {
+  uint64_t keys = 0;
+  std::string last;
+  const auto check = [&](const storage::VersionView& version) {
+    GRAPHDB_CHECK(version.key >= from && version.key > last &&
+                  (page.done() || version.key < page.after()))
+        << storage::DescribeKey(version.key) << " is out of place in its page";
+    GRAPHDB_CHECK(!version.tombstone && version.ts.value() <= copy_at)
+        << storage::DescribeKey(version.key) << " is not of timestamp " << copy_at;
+    last = std::string(version.key);
+    ++keys;
+    return absl::OkStatus();
+  };
+  GRAPHDB_CHECK_OK(storage::ForEachVersion(page.versions(), check));
+  GRAPHDB_CHECK_EQ(keys, page.keys());
+  GRAPHDB_CHECK(page.done() || page.after() >= from) << "the backfill goes backwards";
+}
+
 }  // namespace
 
 void Backfill::SetThrottle(uint64_t throttle, bool paused) {
@@ -72,6 +102,14 @@ void Backfill::FetchAfter(const v1::SideReply& page, bool was_quick) {
 }
 
 void Backfill::NoteStored(const v1::SideReply& last_page, uint64_t keys) {
+  if (CostlyChecksEnabled() && last_page.has_tally()) {
+    // The primary has counted every page that it has read, so a page that was skipped shows here.
+    const uint64_t before = tally_after_ == progress_.copy_after() ? TalliedKeys(tally_) : 0;
+    GRAPHDB_CHECK_EQ(TalliedKeys(last_page.tally()), before + keys)
+        << "the follower has not stored the keys that the primary has read";
+  }
+  GRAPHDB_CHECK_SIM(!last_page.done() || (sent_.empty() && !next_.has_value()))
+      << "the backfill ends with pages on their way";
   progress_.set_keys_copied(progress_.keys_copied() + keys);
   if (last_page.done()) {
     progress_.set_copy_done(true);
@@ -138,6 +176,11 @@ Task<absl::StatusOr<Duration>> Backfill::CopyPage() {
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply page, co_await fetched);
   const uint64_t keys = page.keys();
   if (page.done() && GRAPHDB_MUTANT("rule-M1.backfill-last-page")) page.clear_versions();
+  if (CostlyChecksEnabled()) {
+    const std::string& from = sent_.empty() ? progress_.copy_after() : sent_.back().page.after();
+    CheckBackfillPage(page, from, progress_.copy_at());
+  }
+  GRAPHDB_CHECK_SIM(uses_runs ? sent_.empty() : !run_.has_value()) << "pages take two ways at once";
   Task<absl::Status> copy =
       uses_runs ? StagePage(std::move(page), begun) : WritePage(std::move(page));
   GRAPHDB_CO_RETURN_IF_ERROR(co_await copy);
@@ -152,6 +195,12 @@ Task<absl::Status> Backfill::CopyRetries() {
   if (!GRAPHDB_MUTANT("rule-M4.backfills-retries")) {
     GRAPHDB_CO_RETURN_IF_ERROR((co_await Store(ends_, TakeCopies(&page))).status());
   }
+  const v1::RetryPosition& from = progress_.retries();
+  const v1::RetryPosition& to = page.retry_position();
+  GRAPHDB_CHECK_SIM(to.after().empty() ? to.shard() == from.shard() + 1
+                                       : to.shard() == from.shard() && to.after() > from.after())
+      << "the retry records of shard " << from.shard() << " are not read in order";
+  GRAPHDB_CHECK_SIM(!HasCopies(page)) << "retry records were read and not stored";
   *progress_.mutable_retries() = page.retry_position();
   progress_.set_retries_done(page.done());
   co_return absl::OkStatus();

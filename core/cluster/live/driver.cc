@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/live/start.h"
@@ -138,6 +139,9 @@ Driver::StepResult Driver::Step(v1::LiveState state) {
   const bool switched = session_->pausing;
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AssignRoles(state));
   if (switched) co_return kHeldWritesFirst;
+  GRAPHDB_CHECK_SIM(HasAssigned(state, Side::kSource) && HasAssigned(state, Side::kCluster) &&
+                    StreamOf(state) != nullptr)
+      << "a stream runs only between sides that have their roles";
   if (state.paused() || state.phase() == v1::MIGRATION_STOPPED) co_return co_await Idle(state);
   session_->stream->indexes()->Poll();
   if (state.phase() == v1::MIGRATION_BACKFILLING) co_return co_await Backfill(state);
@@ -155,6 +159,7 @@ Task<absl::Status> Driver::AssignRoles(v1::LiveState state) {
 }
 
 Task<absl::Status> Driver::Assign(v1::LiveState state, Side side) {
+  GRAPHDB_CHECK_SIM(state.epoch() <= store_.Known().epoch()) << "the role is not committed";
   if (HasAssigned(state, side)) co_return absl::OkStatus();
   v1::SideRequest request;
   *request.mutable_assign() = AssignmentOf(context_, state, side);
@@ -219,6 +224,8 @@ Driver::StepResult Driver::Settle(v1::LiveState state) {
 Driver::StepResult Driver::Backfill(v1::LiveState state) {
   const std::shared_ptr<Stream> stream = session_->stream;
   if (!stream->progress().copy_done() && stream->progress().copy_at() == 0) {
+    GRAPHDB_CHECK_SIM(session_->copy_at > state.last_switch().fence_timestamp())
+        << "timestamp " << session_->copy_at << " is not one of the present primary";
     const StateStore::Edit choose = [&](v1::LiveState* next) {
       if (next->epoch() != state.epoch() || next->stream().progress().copy_at() != 0) return false;
       next->mutable_stream()->mutable_progress()->set_copy_at(session_->copy_at);
@@ -307,6 +314,8 @@ Task<absl::Status> Driver::Checkpoint(bool now) {
     return true;
   };
   GRAPHDB_CO_RETURN_IF_ERROR((co_await store_.Update(edit)).status());
+  GRAPHDB_CHECK_SIM(session_->stream == stream && session_->compared.reads() >= compared.reads())
+      << "the stream has changed during its checkpoint";
   session_->compared.set_reads(session_->compared.reads() - compared.reads());
   session_->compared.set_mismatches(session_->compared.mismatches() - compared.mismatches());
   session_->compared.set_not_compared(session_->compared.not_compared() - compared.not_compared());

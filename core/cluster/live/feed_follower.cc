@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/api/moment.h"
 #include "core/shard/cluster_version.h"
@@ -91,11 +93,19 @@ Task<absl::Status> FeedFollower::AfterPull(const v1::SideReply& pulled, uint64_t
   const bool obstructed = OldestCursor(primary_).has_value() &&
                           !(primary_.feed.obstacle().empty() && follower_.feed.obstacle().empty());
   // Writes are waiting while the primary is fenced.
-  if ((IsFollowed() || obstructed) && (!due || fenced)) co_return absl::OkStatus();
-  co_return co_await PassOn(through);
+  const bool may_skip = (IsFollowed() || obstructed) && (!due || fenced);
+  if (!may_skip) co_return co_await PassOn(through);
+  const auto is_known = [this](const v1::FeedHold& one) {
+    return one.id() == primary_.feed.hold_id();
+  };
+  GRAPHDB_CHECK_SIM(absl::c_any_of(pulled.state().feed_holds(), is_known))
+      << "the follower has not been asked to continue the primary's present feed";
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> FeedFollower::PassOn(uint64_t through) {
+  GRAPHDB_CHECK_SIM(primary_.state.has_value() && !primary_.state->feed_holds().empty())
+      << "the primary keeps no changes for a feed";
   v1::SideRequest request;
   request.set_read_feed(true);
   absl::StatusOr<v1::SideReply> read = co_await CallPrimary(ends_, request);

@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/check.h"
 #include "core/cluster/control/switch_hold.h"
 #include "core/cluster/live/side.h"
 #include "core/cluster/live/side_indexes.h"
@@ -77,6 +78,7 @@ Task<absl::Status> ServeAgain(const Context& context, v1::LiveRole role, Control
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp above,
                               co_await RaiseAllocators(context, highest, id_bound));
+  GRAPHDB_CHECK_SIM(above.value() > highest) << "the side would commit below its own versions";
   role.set_mode(v1::LIVE_NONE);
   role.clear_stream();
   v1::ShardControl control;

@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/hold.h"
@@ -104,6 +105,8 @@ Task<absl::Status> PrepareToServe(const Context& context, const v1::AssignRole& 
       const Timestamp above,
       co_await EnsureRaised(context, assign.timestamp_bound(), assign.id_bound()));
   set->set_serves_from(above.value());
+  GRAPHDB_CHECK_SIM(set->serves_from() > assign.timestamp_bound())
+      << "the new primary would commit below the fence at " << assign.timestamp_bound();
   if (!carries_backup) co_return absl::OkStatus();
   const Meta meta = co_await read;
   GRAPHDB_CO_RETURN_IF_ERROR(meta.status());
@@ -162,6 +165,19 @@ SideResult Assign(JobRef job, v1::AssignRole assign) {
   co_return reply;
 }
 
+// Each part has the settings of `whole`, and together they have its content in its order.
+void CheckParts(const v1::ApplyCopy& whole, const std::vector<v1::ApplyCopy>& parts) {
+  std::string versions;
+  int retries = 0;
+  for (const v1::ApplyCopy& part : parts) {
+    GRAPHDB_CHECK(part.stream() == whole.stream() && part.through() == whole.through());
+    versions += part.versions();
+    retries += part.retries_size();
+  }
+  GRAPHDB_CHECK(versions == whole.versions()) << "the parts have other versions than the copy";
+  GRAPHDB_CHECK_EQ(retries, whole.retries_size());
+}
+
 // A retry asks every shard, so one shard is enough for a result. A late attempt may write to any
 // shard, so each needs the fences and marks.
 absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::ApplyCopy copy) {
@@ -196,6 +212,7 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   // A shard finds the value that a tombstone replaces among what it has applied before (rule B8).
   // A backfill, which has no `through`, brings no tombstones.
   const bool in_order = copy.through() != 0 && !GRAPHDB_MUTANT("rule-B8.parts-in-order");
+  size_t unsent_bytes = copy.versions().size();
   GRAPHDB_CO_ASSIGN_OR_RETURN(std::vector<v1::ApplyCopy> copies, ByShard(context, std::move(copy)));
   std::vector<control::ShardControls> waves;  // one after the other
   for (uint16_t shard = 0; shard < context.options.num_shards; ++shard) {
@@ -215,7 +232,10 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   std::map<ShardId, v1::ShardControlReply> newest;
   for (control::ShardControls& wave : waves) {
     std::vector<ShardId> shards;
-    for (const auto& one : wave) shards.push_back(one.first);
+    for (const auto& one : wave) {
+      shards.push_back(one.first);
+      unsent_bytes -= one.second.apply_copy().versions().size();
+    }
     GRAPHDB_CO_ASSIGN_OR_RETURN(ControlReplies replies,
                                 co_await control::Control(context, std::move(wave)));
     refused = control::AnyRefused(replies);
@@ -225,6 +245,9 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
     }
     if (refused) break;
   }
+  GRAPHDB_CHECK_SIM(refused || unsent_bytes == 0) << "versions were not sent to their shard";
+  GRAPHDB_CHECK_SIM(refused || !every_shard || newest.size() == context.options.num_shards)
+      << "a shard was not told the progress";
   ControlReplies last;
   for (auto& one : newest) last.push_back(std::move(one.second));
   v1::SideReply reply = Summarize(context, last);
@@ -325,6 +348,7 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t 
     parts.push_back(std::move(copy));
     return parts;
   }
+  const v1::ApplyCopy whole = CostlyChecksEnabled() ? copy : v1::ApplyCopy();
   const std::string versions = std::move(*copy.mutable_versions());
   const auto retries = std::move(*copy.mutable_retries());
   copy.clear_versions();
@@ -350,6 +374,7 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> SplitCopy(v1::ApplyCopy copy, size_t 
   for (const v1::RetryRecord& retry : retries)
     *part_for(retry.ByteSizeLong())->add_retries() = retry;
   if (parts.empty()) parts.push_back(std::move(copy));
+  if (CostlyChecksEnabled()) CheckParts(whole, parts);
   return parts;
 }
 

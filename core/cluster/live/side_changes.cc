@@ -5,7 +5,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/range_read.h"
@@ -147,6 +149,11 @@ SideResult PullChanges(const Context& context, v1::PullChanges pull) {
       reply.set_refused(true);
     }
   }
+  const auto has_resolved = [&reply](const v1::ShardControlReply& shard) {
+    return shard.resolved() >= reply.resolved();
+  };
+  GRAPHDB_CHECK_SIM(absl::c_all_of(replies, has_resolved))
+      << "a shard may still commit at or below " << reply.resolved();
   if (!reply.versions().empty() || pull.from().next().empty()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const uint64_t id_bound, co_await IdBound(context));
     reply.set_id_bound(id_bound);
@@ -155,6 +162,8 @@ SideResult PullChanges(const Context& context, v1::PullChanges pull) {
 }
 
 SideResult ReadLastChanges(const Context& context, ControlReplies replies, v1::LogPosition from) {
+  GRAPHDB_CHECK_SIM(absl::c_all_of(replies, control::NothingPrepared))
+      << "a prepared transaction may commit after the fence";
   using Meta = absl::StatusOr<v1::MetaStateView>;
   Completion<Meta> read;
   Spawn(context.MetaState(), [read](Meta meta) mutable { read.Resolve(std::move(meta)); });
@@ -203,6 +212,8 @@ SideResult ReadCopyPage(const Context& context, v1::ReadCopyPage page, control::
       const bool full = !found->resume().empty() || reply.keys() >= keys_max ||
                         reply.versions().size() >= context.options.live.pull_bytes;
       if (!full) continue;
+      GRAPHDB_CHECK_SIM(range.begin > page.after() && reply.keys() <= keys_max)
+          << "the page of " << reply.keys() << " keys is too long, or ends where it began";
       reply.set_after(range.begin);
       co_return reply;
     }

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/schema_definitions.h"
@@ -56,6 +57,16 @@ bool Follow(const v1::AdoptIndexes& adopt, const v1::LiveRole& role, v1::Schema*
   *next->mutable_origin() = OriginOf(role, adopt.revision());
   return schema::Replace(schema::FromProto(adopt.indexes()), next) ||
          (adopt.revision() != 0 && !Equal(known, next->origin()));
+}
+
+void CheckAdoption(const v1::Schema& before, const v1::Schema& after, const v1::LiveRole& role) {
+  const v1::SchemaOrigin& origin = after.origin();
+  GRAPHDB_CHECK(role.mode() == v1::LIVE_FOLLOWER && origin.stream() == role.stream())
+      << "only the follower of a stream adopts a schema";
+  if (before.origin().migration_id() != origin.migration_id()) return;
+  GRAPHDB_CHECK(std::pair(origin.stream(), origin.revision()) >=
+                std::pair(before.origin().stream(), before.origin().revision()))
+      << "the follower would go back to revision " << origin.revision();
 }
 
 }  // namespace
@@ -116,6 +127,7 @@ SideResult AdoptIndexes(const Context& context, v1::AdoptIndexes adopt) {
     }
     v1::Schema next = schema::Successor(meta.schema());
     if (Follow(adopt, reply.state().role(), &next)) {
+      if (CostlyChecksEnabled()) CheckAdoption(meta.schema(), next, reply.state().role());
       GRAPHDB_COVER("live.indexes_adopted");
       GRAPHDB_CO_RETURN_IF_ERROR(co_await schema::Offer(context, std::move(next)));
       continue;

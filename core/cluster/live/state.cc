@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster::live {
@@ -19,6 +20,37 @@ v1::LiveMode ModeOf(const v1::LiveState& state, Side side) {
   if (side != PrimaryOf(state)) return v1::LIVE_FOLLOWER;
   if (HasEnded(state)) return v1::LIVE_NONE;
   return state.phase() == v1::MIGRATION_SWITCHING ? v1::LIVE_FENCED : v1::LIVE_PRIMARY;
+}
+
+// What the driver and the commands assume of every state that the meta group has stored.
+void CheckState(const v1::LiveState& state) {
+  const v1::LiveStream& stream = state.stream();
+  const v1::LiveProgress& progress = stream.progress();
+  GRAPHDB_CHECK_LE(stream.id(), state.epoch());
+  if (progress.copy_done()) {
+    GRAPHDB_CHECK_NE(stream.base() == 0, progress.copy_at() == 0) << "a stream has one beginning";
+    GRAPHDB_CHECK_GE(progress.through(), std::max(stream.base(), progress.copy_at()));
+  } else {
+    GRAPHDB_CHECK(progress.through() == 0 && progress.position().next().empty() &&
+                  !progress.retries_done())
+        << "the stream has advanced before its copy is done";
+  }
+  if (state.phase() == v1::MIGRATION_STREAMING || state.phase() == v1::MIGRATION_SWITCHING) {
+    GRAPHDB_CHECK(progress.retries_done()) << "the backfill is unfinished";
+  }
+  GRAPHDB_CHECK(!IsSuspect(state) || state.read_percent() == 0)
+      << "reads go to a follower that is known to differ";
+}
+
+// A side accepts a role only with a higher epoch than the one that it has.
+void CheckChange(const v1::LiveState& before, const v1::LiveState& after) {
+  CheckState(after);
+  GRAPHDB_CHECK_GE(after.epoch(), before.epoch());
+  if (after.epoch() > before.epoch()) return;
+  GRAPHDB_CHECK(after.stream().id() == before.stream().id() &&
+                ModeOf(after, Side::kSource) == ModeOf(before, Side::kSource) &&
+                ModeOf(after, Side::kCluster) == ModeOf(before, Side::kCluster))
+      << "a role has changed within epoch " << after.epoch();
 }
 
 }  // namespace
@@ -126,6 +158,7 @@ Task<absl::StatusOr<bool>> StateStore::Update(Edit edit, bool forget_copy) {
     v1::LiveState next = Known();
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool changed, edit(&next));
     if (!changed) co_return false;
+    if (CostlyChecksEnabled()) CheckChange(state_, next);
     v1::LiveCell cell;
     cell.set_revision(revision_ + 1);
     cell.set_state(next.SerializeAsString());

@@ -1,10 +1,15 @@
 #include "core/cluster/live/stream.h"
 
 #include <algorithm>
+#include <functional>
 #include <string>
 
+#include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/storage/keys.h"
+#include "core/storage/packed_versions.h"
 #include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster::live {
@@ -39,6 +44,44 @@ void MergeNumbers(const google::protobuf::RepeatedField<uint64_t>& other,
   for (int i = 0; i < other.size(); ++i) numbers->Set(i, std::max(numbers->Get(i), other[i]));
 }
 
+// The same as Reaches, for the checks. Every position is at or beyond an empty one.
+bool IsAtOrBeyond(const v1::LogPosition& position, const v1::LogPosition& other) {
+  return other.next().empty() ||
+         absl::c_equal(position.next(), other.next(), std::greater_equal<>());
+}
+
+bool Includes(const v1::LiveProgress& progress, const v1::LiveProgress& other) {
+  return IsAtOrBeyond(progress.position(), other.position()) &&
+         progress.through() >= other.through() && progress.copy_after() >= other.copy_after() &&
+         (other.copy_at() == 0 || progress.copy_at() == other.copy_at()) &&
+         (progress.copy_done() || !other.copy_done()) &&
+         (progress.retries_done() || !other.retries_done()) &&
+         progress.retries().shard() >= other.retries().shard();
+}
+
+// `pulled` was read from the position of `progress`. `is_exact` says that its `through` has come
+// from a pull, so that no record of the time before the copy is left in the logs.
+void CheckPull(const v1::SideReply& pulled, const v1::LiveProgress& progress, bool is_exact) {
+  const v1::LogPosition& from =
+      progress.position().next().empty() ? pulled.state().hold() : progress.position();
+  GRAPHDB_CHECK(progress.copy_done() && progress.retries_done()) << "the backfill is unfinished";
+  GRAPHDB_CHECK(IsAtOrBeyond(pulled.read_to(), from) &&
+                IsAtOrBeyond(pulled.end(), pulled.read_to()))
+      << "the pull ends outside the primary's logs";
+  GRAPHDB_CHECK(Sum(pulled.read_to()) > Sum(from) || Sum(from) == Sum(pulled.end()))
+      << "the pull has left records unread and brought none";
+  GRAPHDB_CHECK_LE(pulled.resolved(), pulled.timestamp());
+  GRAPHDB_CHECK_LE(progress.through(), pulled.timestamp())
+      << "the follower is ahead of the primary";
+  const auto check = [&](const storage::VersionView& version) {
+    GRAPHDB_CHECK(!is_exact || version.ts.value() > progress.through())
+        << storage::DescribeKey(version.key) << " arrives with timestamp " << version.ts.value()
+        << ", but the follower counts as complete through " << progress.through();
+    return absl::OkStatus();
+  };
+  GRAPHDB_CHECK_OK(storage::ForEachVersion(pulled.versions(), check));
+}
+
 }  // namespace
 
 bool MergeProgress(const v1::LiveProgress& other, v1::LiveProgress* progress) {
@@ -59,6 +102,7 @@ bool MergeProgress(const v1::LiveProgress& other, v1::LiveProgress* progress) {
   // An idle primary's timestamp rises with every round, which alone is not worth a checkpoint.
   const bool risen = progress->SerializeAsString() != before;
   progress->set_through(std::max(progress->through(), other.through()));
+  GRAPHDB_CHECK_SIM(Includes(*progress, other)) << "a part of the progress was not merged";
   return risen;
 }
 
@@ -78,6 +122,9 @@ void Stream::Follow(const v1::LiveState& state) {
   for (const SideFacts* side : {&primary_, &follower_}) {
     side->digest->SetThrottle(state.throttle(), paused);
   }
+  GRAPHDB_CHECK_EQ(state.stream().id(), id());
+  GRAPHDB_CHECK_SIM(Includes(state.stream().progress(), checkpoint_))
+      << "the checkpoint has gone back";
   checkpoint_ = state.stream().progress();
   if (checkpoint_.copy_after() > progress_.copy_after()) backfill_.Restart();
   MergeProgress(checkpoint_, &progress_);
@@ -101,6 +148,8 @@ Task<absl::StatusOr<v1::SideState>> Stream::Apply(v1::SideReply* read, bool ever
   copy.set_through(progress_.through());
   copy.set_collect_below(CollectBelow());
   copy.set_id_bound(id_bound_);
+  GRAPHDB_CHECK_SIM(copy.through() != 0 && copy.collect_below() <= copy.through())
+      << "the follower would collect versions that a read may need";
   GRAPHDB_CO_ASSIGN_OR_RETURN(
       v1::SideReply reply,
       co_await ApplyToFollower(ends_, std::move(copy), every_shard, kItemsPerApply));
@@ -114,6 +163,7 @@ Task<absl::StatusOr<v1::SideState>> Stream::Apply(v1::SideReply* read, bool ever
 }
 
 void Stream::Advance(const v1::SideReply& pulled, Instant begun) {
+  GRAPHDB_CHECK_SIM(!HasCopies(pulled)) << "the progress would claim what was not applied";
   v1::LogPosition* const position = progress_.mutable_position();
   const uint64_t before = Sum(position->next().empty() ? pulled.state().hold() : *position);
   MergeNumbers(pulled.read_to().next(), position->mutable_next());
@@ -126,6 +176,8 @@ void Stream::Advance(const v1::SideReply& pulled, Instant begun) {
     target_ = Target{pulled.end(), pulled.resolved(), begun};
   }
   if (!Reaches(*position, target_->end)) return;
+  GRAPHDB_CHECK_SIM(IsAtOrBeyond(*position, target_->end) && IsAtOrBeyond(pulled.end(), *position))
+      << "a shard's log was not applied up to timestamp " << target_->resolved;
   MergeNumbers(target_->end.bytes(), position->mutable_bytes());
   progress_.set_through(std::max(progress_.through(), target_->resolved));
   complete_at_ = target_->begun;
@@ -142,9 +194,12 @@ Task<absl::StatusOr<Duration>> Stream::Round() {
   const bool early = GRAPHDB_MUTANT("rule-M4.checkpoint-before-drop");
   *pull->mutable_checkpoint() = early ? progress_.position() : checkpoint_.position();
   pull->set_copied(checkpoint_.copy_done());
+  GRAPHDB_CHECK_SIM(IsAtOrBeyond(checkpoint_.position(), pull->checkpoint()))
+      << "the primary would drop records that no checkpoint covers";
   feed_.BeforePull();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply pulled,
                               co_await CallPrimary(ends_, std::move(request)));
+  if (CostlyChecksEnabled()) CheckPull(pulled, progress_, complete_at_.has_value());
   Note(pulled.state(), &primary_);
   primary_.digest->NotePull(Timestamp(pulled.timestamp()));
   for (Completion<uint64_t>& fresh : arrived) readers_.push_back({fresh, pulled.timestamp()});
@@ -156,6 +211,10 @@ Task<absl::StatusOr<Duration>> Stream::Round() {
                         (unannounced_ && !has_data && !HasReaders());
   GRAPHDB_CO_RETURN_IF_ERROR((co_await Apply(&pulled, announce)).status());
   Advance(pulled, begun);
+  GRAPHDB_CHECK_SIM(IsAtOrBeyond(progress_.position(), pulled.read_to()) &&
+                    progress_.through() <= pulled.timestamp() &&
+                    (lag_records_ != 0 || progress_.through() >= pulled.resolved()))
+      << "timestamp " << progress_.through() << " does not follow from the pull";
   ServeReaders();
   if (lag_records_ != 0 || !arrived_.empty()) co_return Duration();
   if (!readers_.empty()) co_return kReaderPause;
@@ -171,6 +230,7 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
     feed_.BeforePull();
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply last,
                                 co_await CallPrimary(ends_, std::move(request)));
+    if (CostlyChecksEnabled()) CheckPull(last, progress_, complete_at_.has_value());
     GRAPHDB_CO_RETURN_IF_ERROR(co_await feed_.AfterPull(last, progress_.through()));
     const bool complete = Reaches(last.read_to(), last.end());
     if (complete) {
@@ -182,6 +242,8 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideState follower, co_await Apply(&last, complete));
     Advance(last, begun);
+    GRAPHDB_CHECK_SIM(complete == (lag_records_ == 0))
+        << "the drain has " << lag_records_ << " records left";
     if (complete)
       co_return Fenced{last.timestamp(), last.id_bound(), last.state(), follower, feed_.Loss()};
     GRAPHDB_COVER("live.drain_in_parts");
@@ -207,6 +269,8 @@ void Stream::ServeReaders() {
   for (Reader& reader : std::exchange(readers_, {})) {
     if (reader.fresh.resolved()) continue;
     if (reader.timestamp <= progress_.through() || GRAPHDB_MUTANT("rule-M5.waits-for-apply")) {
+      GRAPHDB_CHECK_SIM(reader.timestamp != 0 && reader.timestamp <= progress_.through())
+          << "the follower cannot be read at timestamp " << reader.timestamp;
       reader.fresh.Resolve(reader.timestamp);
     } else {
       readers_.push_back(std::move(reader));

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
@@ -35,6 +36,17 @@ Task<absl::Status> Cancel(const Context& context, StateStore& store, uint64_t ep
   co_return (co_await store.Update(cancel)).status();
 }
 
+// `state` is the one that the decision replaces.
+void CheckDecision(const v1::LiveState& state, const Stream::Fenced& fenced) {
+  GRAPHDB_CHECK(state.phase() == v1::MIGRATION_SWITCHING) << "the switch was cancelled";
+  GRAPHDB_CHECK(fenced.primary.digest().complete() && fenced.follower.digest().complete());
+  GRAPHDB_CHECK_GE(fenced.timestamp, state.stream().progress().through());
+  GRAPHDB_CHECK_GT(fenced.timestamp, state.last_switch().fence_timestamp());
+  if (!fenced.follower.has_indexes() || fenced.primary.indexes_revision() == 0) return;
+  GRAPHDB_CHECK_EQ(fenced.follower.indexes_origin().revision(), fenced.primary.indexes_revision())
+      << "the follower lacks the schema of the fenced primary";
+}
+
 Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveState state,
                           Stream::Fenced fenced) {
   const int64_t now_ms = context.env.clock.WallUnixMilliseconds();
@@ -44,6 +56,7 @@ Task<absl::Status> Decide(const Context& context, StateStore& store, v1::LiveSta
                              ? IsActive(*next) && next->stream().id() == state.stream().id()
                              : next->epoch() == state.epoch();
     if (!current) return false;
+    if (CostlyChecksEnabled()) CheckDecision(*next, fenced);
     const std::string name = SwitchName(*next);
     next->set_cluster_is_primary(!next->cluster_is_primary());
     next->set_switches(next->switches() + 1);
