@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/sha256.h"
 #include "core/base/status_macros.h"
@@ -91,6 +92,8 @@ absl::Status BackupSource::Next(
   const Piece& piece = route_.pieces.logs[index];
   const Timestamp from = index == 0 ? route_.pieces.full.to : route_.pieces.logs[index - 1].to;
   const Timestamp to = std::min(piece.to, route_.at);
+  GRAPHDB_CHECK_SIM(full_.done() && piece.from <= from && from < to)
+      << piece.ObjectName() << " does not continue timestamp " << from.value();
   GRAPHDB_ASSIGN_OR_RETURN(const std::string data, NextData(log_));
   const auto add_record = [&](const v1::ChangeRecord& record) -> absl::Status {
     const Timestamp at(record.commit_ts());

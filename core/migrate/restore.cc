@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -23,6 +25,17 @@ std::string Describe(uint64_t nodes, uint64_t edges, absl::string_view digest) {
 // No version in an engine with this marker is newer.
 Timestamp NewestAllowed(const RestoreMarker& marker) {
   return std::max(marker.to_seq, marker.pending_through);
+}
+
+// A delta removes derived data at most, so that an unfinished one loses nothing of its base.
+bool KeepsElements(const env::KvBatch& batch) {
+  return absl::c_none_of(batch.ops(), [](const env::KvBatch::Op& op) {
+    return op.kind == env::KvBatch::Kind::kDeleteRange &&
+           absl::c_any_of(kElementTags, [&op](storage::Tag tag) {
+             const storage::KeyRange range = storage::LogicalRange(tag, kAllSlots);
+             return op.key < range.end && range.begin < op.value;
+           });
+  });
 }
 
 }  // namespace
@@ -257,6 +270,12 @@ absl::Status Restore::DropDerivedData() {
 }
 
 absl::Status Restore::MarkUnfinished() {
+  GRAPHDB_CHECK_SIM(!file_at_fault_ && sink_error_.ok())
+      << "a refused file would change the folder";
+  GRAPHDB_CHECK_SIM(!folder_.node_has_run) << "the folder may hold writes of its own";
+  GRAPHDB_CHECK_SIM(options_.incremental ? staged_delta_ != nullptr && !delta_check_.has_value()
+                                         : comparison_.has_value())
+      << "the staged entries have not been checked";
   env::KvBatch batch;
   DeleteDerivedData(&batch);
   if (options_.incremental) {
@@ -277,12 +296,14 @@ absl::Status Restore::MarkUnfinished() {
         batch.DeleteRange(range.begin, range.end);
     }
   }
+  GRAPHDB_CHECK_SIM(!options_.incremental || KeepsElements(batch));
   GRAPHDB_RETURN_IF_ERROR(
       ports_.engine.Write(storage::kRestoreGroup, kRestoreIndex, std::move(batch)));
   return FlushThen(&Restore::Ingest);
 }
 
 absl::Status Restore::Ingest() {
+  GRAPHDB_CHECK_SIM(!file_at_fault_ && !folder_.node_has_run) << "the folder must stay as it is";
   const bool verify = options_.incremental && options_.force_consistency;
   return IngestThen(ports_.load, verify ? &Restore::VerifyAfterDelta : &Restore::Derive);
 }
@@ -320,6 +341,7 @@ absl::Status Restore::DeriveStep() {
 }
 
 absl::Status Restore::IngestDerivedData() {
+  GRAPHDB_CHECK_SIM(derivation_.has_value() && derivation_->done());
   return IngestThen(*ports_.derived_load, &Restore::RecordDerivedData);
 }
 
@@ -349,6 +371,9 @@ absl::Status Restore::MakeDurableThen(Step step) {
 }
 
 absl::Status Restore::Succeed() {
+  GRAPHDB_CHECK_SIM(result_.state != State::kInProgress) << "an unfinished restore succeeds";
+  GRAPHDB_CHECK_SIM(result_.state != State::kComplete || result_.pending_through <= result_.to_seq)
+      << "a node could start without the changes through " << result_.pending_through.value();
   std::exchange(done_, nullptr)(result_);
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
 #include "core/storage/element_keys.h"
@@ -32,6 +33,7 @@ KeyRange AllElements() {
 absl::Status Pause(const VersionCursor& cursor, std::vector<KeyRange>* ranges) {
   GRAPHDB_RETURN_IF_ERROR(cursor.status());
   if (cursor.Valid()) {
+    GRAPHDB_CHECK_SIM(cursor.version().key > ranges->back().begin) << "the step has read nothing";
     ranges->back().begin = std::string(cursor.version().key);
   } else {
     ranges->pop_back();

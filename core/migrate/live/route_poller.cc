@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/client/wire.h"
 
 namespace graphdb::migrate {
@@ -47,6 +48,7 @@ void RoutePoller::Poll(ProxySide side) {
 
 void RoutePoller::Polled(ProxyTarget target, const Answer& answer) {
   Polling& polling = polling_[static_cast<size_t>(target.side)];
+  GRAPHDB_CHECK_SIM(polling.running) << "two polls of one side were in flight";
   polling.running = false;
   if (answer.ok()) {
     routes_.Reported(target.side, answer->route());
@@ -81,6 +83,7 @@ void RoutePoller::FetchStatus() {
   v1::MigrateRequest question;
   question.set_status(true);
   Ask(routes_.Current(ProxySide::kCluster), question, [this](const Answer& answer) {
+    GRAPHDB_CHECK_SIM(fetching_) << "two status requests were in flight";
     fetching_ = false;
     status_.reset();
     if (answer.ok()) status_ = answer->status();
@@ -114,6 +117,10 @@ void RoutePoller::Ask(ProxyTarget target, const v1::MigrateRequest& question,
 
 void RoutePoller::LogChanges() {
   const ProxySide primary = routes_.Primary();
+  const v1::MigrationRoute& cluster = routes_.route(ProxySide::kCluster);
+  GRAPHDB_CHECK_SIM(primary == ProxySide::kSource || cluster.cluster_is_primary() ||
+                    routes_.route(ProxySide::kSource).migration_id() == cluster.migration_id())
+      << "neither side says that the cluster is the primary";
   if (std::exchange(logged_primary_, primary) != primary) {
     ports_.log.Log(env::LogLevel::kInfo, kComponent,
                    absl::StrCat("the ", SideName(primary), " is now the primary"));

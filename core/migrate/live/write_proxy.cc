@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/client/retry_policy.h"
 #include "core/client/safe_retry.h"
@@ -129,6 +130,8 @@ std::string WhyNoSideIsSafe(const RouteTable& routes) {
 }
 
 void Finish(Request& request, v1::ClientResponse response) {
+  GRAPHDB_CHECK(request.reply != nullptr) << "the request has been answered";
+  GRAPHDB_CHECK_SIM(response.last() && response.error().leader_hint().empty());
   std::exchange(request.reply, nullptr)(std::move(response));
 }
 
@@ -155,6 +158,17 @@ void NoteChanges(const v1::ChangeBatch& batch, Request& request) {
   request.delivered = false;
   if (batch.cursor().empty() || GRAPHDB_MUTANT("rule-B7.proxy-resumes-at-cursor")) return;
   request.message.mutable_admin()->mutable_changes()->set_from(batch.cursor());
+}
+
+// What every send requires, whichever event has led to it.
+void CheckMaySend(const Request& request) {
+  GRAPHDB_CHECK(request.reply != nullptr && !request.awaited) << "the request is sent twice";
+  GRAPHDB_CHECK(!request.delivered) << "the client would get a part of the answer twice";
+  GRAPHDB_CHECK(!request.shifted || !request.may_write) << "a write would go to the follower";
+  const bool is_recognizable = request.message.retry() && request.message.session() != 0;
+  GRAPHDB_CHECK(!request.retry.unknown() || is_recognizable ||
+                GRAPHDB_MUTANT("rule-M4.proxy-needs-session"))
+      << "the write might run twice";
 }
 
 // The proxy repeats a request after a broken connection. Its client handles a node's refusal.
@@ -287,11 +301,13 @@ ProxySide WriteProxy::Impl::SideFor(const Request& request) const {
 void WriteProxy::Impl::Send(const RequestPtr& request, bool shifted) {
   v1::ClientRequest& message = request->message;
   request->shifted = shifted;
+  if (CostlyChecksEnabled()) CheckMaySend(*request);
   request->target = routes_.Current(shifted ? ProxySide::kCluster : SideFor(*request));
   request->sent_at = ports_.clock.Monotonic();
   request->awaited = true;
   message.clear_routing();
   if (request->target.side == ProxySide::kCluster && !message.has_admin()) {
+    GRAPHDB_CHECK_SIM(routes_.ClusterMatches()) << "the cluster has not migrated this source";
     if (!GRAPHDB_MUTANT("rule-M4.proxy-names-migration")) {
       message.mutable_routing()->set_migration_id(
           routes_.route(ProxySide::kCluster).migration_id());
@@ -481,9 +497,12 @@ void WriteProxy::Impl::Hold(const RequestPtr& request) {
     request->first_held = request->held_at;
     ++counters_.held;
   }
-  held_.emplace(request->id, request);
+  const bool is_new = held_.emplace(request->id, request).second;
+  GRAPHDB_CHECK_SIM(is_new && !request->awaited) << "the request is held or in flight already";
   counters_.held_now = held_.size();
   counters_.held_bytes_now += request->held_bytes;
+  GRAPHDB_CHECK_SIM(held_.size() <= options_.held_requests_max &&
+                    counters_.held_bytes_now <= options_.held_bytes_max);
   if (std::exchange(ticking_, true)) return;
   ports_.scheduler.After(options_.fast_poll_interval, "proxy.held", [this] { HeldTick(); });
 }
@@ -530,6 +549,7 @@ void WriteProxy::Impl::Release(const Due& due) {
     it = held_.erase(it);
   }
   counters_.held_now = held_.size();
+  GRAPHDB_CHECK_SIM(!held_.empty() || counters_.held_bytes_now == 0) << "held bytes have leaked";
   const Instant now = ports_.clock.Monotonic();
   for (const RequestPtr& request : released) {
     const Duration waited = now - request->first_held.value_or(now);

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/schema_proto.h"
@@ -14,6 +15,16 @@ namespace {
 
 constexpr uint64_t kRenewalsPerLease = 4;
 constexpr int kOpensMax = 3;
+
+// The merge relies on keys that ascend within a page and from one page to the next.
+bool IsInOrder(const v1::ScanPage& page, const std::string& cursor) {
+  const std::string* last = nullptr;
+  for (const v1::StoredElement& element : page.elements()) {
+    if (last == nullptr ? element.key() < cursor : element.key() <= *last) return false;
+    last = &element.key();
+  }
+  return page.next().empty() || (page.next() >= cursor && (last == nullptr || *last < page.next()));
+}
 
 // One database's elements in key order.
 class Side {
@@ -89,6 +100,8 @@ class Side {
     }
     GRAPHDB_ASSIGN_OR_RETURN(v1::AdminResponse response, call_(std::move(request)));
     if (!response.has_scan()) return absl::InternalError("the answer to a scan has no page");
+    GRAPHDB_CHECK_SIM(position_ == page_.elements_size()) << "elements were not compared";
+    GRAPHDB_CHECK_SIM(IsInOrder(response.scan(), page_.next()));
     page_ = std::move(*response.mutable_scan());
     position_ = 0;
     at_end_ = page_.next().empty();
@@ -207,6 +220,9 @@ absl::StatusOr<Comparison> CompareGraphs(const AdminCall& source, const AdminCal
   left.Close();
   right.Close();
   if (!status.ok()) return status;
+  GRAPHDB_CHECK_SIM(left.done() == 1 && right.done() == 1) << "a side was not read to its end";
+  GRAPHDB_CHECK_SIM(result.listed.size() ==
+                    std::min<uint64_t>(result.differences(), options.listed_max));
   result.source_timestamp = left.timestamp();
   result.target_timestamp = right.timestamp();
   return result;

@@ -1,6 +1,7 @@
 #include "core/migrate/transfer/importer.h"
 
 #include "absl/strings/match.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/graph/schema_proto.h"
 #include "core/storage/element_keys.h"
@@ -108,6 +109,8 @@ absl::Status Importer::SendSorted() {
   GRAPHDB_RETURN_IF_ERROR(upload.Flush());
   report_.skipped = upload.skipped();
   report_.written = upload.written();
+  GRAPHDB_CHECK_SIM(report_.skipped + report_.written == report_.records)
+      << "the file has " << report_.records << " elements, and others were uploaded";
   return absl::OkStatus();
 }
 
@@ -155,6 +158,7 @@ absl::Status Importer::OnEnd(const snapshot::SnapshotSummary& summary) {
       if (!delta_ && section_ == storage::Tag::kNode) GRAPHDB_RETURN_IF_ERROR(EndSection());
       GRAPHDB_RETURN_IF_ERROR(EndSection());
     }
+    GRAPHDB_CHECK_SIM(batch_.elements().empty()) << "the last batch was not sent";
     v1::ImportRequest request;
     request.mutable_finish()->set_id_bound(summary.IdBound());
     if (!delta_) request.mutable_finish()->set_digest(summary.digest.exact.ToHex());

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/storage/element_keys.h"
 
@@ -57,6 +59,10 @@ absl::Status VersionUpload::Send() {
   Lane* const lane = &lanes_[next_lane_];
   Collect(lane);
   if (!error_.ok()) return Await();
+  const Lane& previous = lanes_[(next_lane_ + lanes_.size() - 1) % lanes_.size()];
+  GRAPHDB_CHECK_SIM(batch_.versions_before() ==
+                    std::max(stored_before_, previous.request.batch().versions_done()))
+      << "the batch after version " << batch_.versions_before() << " continues no other";
   next_lane_ = (next_lane_ + 1) % lanes_.size();
   batch_.set_versions_done(versions_);
   batch_.set_records_done(records_);
@@ -99,7 +105,13 @@ absl::Status VersionUpload::Await() {
 
 absl::Status VersionUpload::Flush() {
   GRAPHDB_RETURN_IF_ERROR(Send());
-  return Await();
+  GRAPHDB_RETURN_IF_ERROR(Await());
+  const auto has_all = [this](const Lane& lane) {
+    return lane.answer.ok() && lane.answer->versions_done() >= versions_;
+  };
+  GRAPHDB_CHECK_SIM(versions_ <= stored_before_ || absl::c_any_of(lanes_, has_all))
+      << "the cluster has not confirmed all " << versions_ << " versions";
+  return absl::OkStatus();
 }
 
 }  // namespace graphdb::migrate
