@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/backup/piece_reader.h"
 
@@ -76,6 +77,9 @@ Task<absl::Status> DropSideBranches(env::ObjectStore& store, Chain* chain, Retry
     }
   }
   chain->logs.assign(kept.rbegin(), kept.rend());
+  const auto is_no_later = [](const Piece& a, const Piece& b) { return b.from <= a.from; };
+  GRAPHDB_CHECK_SIM(absl::c_adjacent_find(logs, is_no_later) == logs.end())
+      << "the log still has two branches";
   co_return absl::OkStatus();
 }
 

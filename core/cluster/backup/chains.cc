@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/notes.h"
@@ -67,6 +68,9 @@ bool IsSameBackup(const v1::BackupState& state, const v1::BackupState& before) {
 }
 
 void SetHold(const v1::StandingHold& hold, v1::BackupState* state) {
+  GRAPHDB_CHECK_SIM(!state->has_hold()) << "a hold would be forgotten without a release";
+  GRAPHDB_CHECK_SIM(hold.begin() >= state->through().timestamp())
+      << "the chain at " << hold.begin() << " would begin before the last one has ended";
   *state->mutable_hold() = hold;
   state->clear_waiting();
   state->clear_end();
@@ -220,6 +224,7 @@ Task<absl::Status> EndChain(const Context& context, v1::MetaStateView meta, std:
     const Ending ending = JudgeEnding(now, shards);
     ClearHold(state);
     if (!state->running()) return absl::OkStatus();
+    GRAPHDB_CHECK_SIM(ending.is_gap || !ending.notes.empty()) << "the chain ends without a trace";
     for (const Note& note : ending.notes) RecordNote(note, state);
     if (ending.at_switch) *state->mutable_end() = state->through();
     if (next.has_value()) BeginAtSwitch(*next, before, state);

@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -90,6 +91,7 @@ Task<absl::StatusOr<v1::BackupClaim>> ReadClaim(StoreRef store, std::string name
 Task<absl::Status> GiveWay(const Context& context, v1::MetaStateView meta, StoreRef store,
                            v1::BackupClaim found) {
   GRAPHDB_COVER("backup.displaced");
+  GRAPHDB_CHECK_SIM(IsForeign(found, meta.backup())) << "the database would displace itself";
   const v1::BackupState state = meta.backup();
   if (HasOwnAddress(context, found.addresses()) ||
       HasOwnAddress(context, found.former_addresses())) {
@@ -163,13 +165,18 @@ Task<absl::StatusOr<StoreRef>> Claim::Open(v1::MetaStateView meta) {
     if (state->token() != token) return absl::CancelledError("");
     auto& writers = *state->mutable_writers();
     if (absl::c_linear_search(writers, writer_)) return absl::OkStatus();
+    const bool knew_holder = absl::c_linear_search(writers, found.writer());
     writers.Add(writer_);
     if (writers.size() > kWritersMax) {
       writers.erase(writers.begin() + (writers[0] == found.writer() ? 1 : 0));
     }
+    GRAPHDB_CHECK_SIM(!knew_holder || absl::c_linear_search(writers, found.writer()))
+        << "the database would take its own claim for a stranger's";
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context_, meta, enlist));
+  GRAPHDB_CHECK_SIM(absl::c_linear_search(meta.backup().writers(), writer_))
+      << "the process would write before the meta group knows of it";
   if (found.writer() != writer_) co_await Write(store, std::move(meta));
   co_return store;
 }

@@ -2,9 +2,13 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/backup/chains.h"
+#include "core/cluster/backup/notes.h"
+#include "core/cluster/backup/period.h"
 #include "core/shard/records.h"
 
 namespace graphdb::cluster::backup {
@@ -22,6 +26,37 @@ Task<bool> PauseBeforePut(const control::Context& context, v1::StandingHold hold
   if (failures >= kPutsMax) co_return false;
   co_await context.router.Sleep(PauseAfter(failures, kLongPauseMax));
   co_return IsInCharge(context, hold);
+}
+
+// What the activities assume of the full snapshots in the state, whichever edit has stored it.
+void CheckFulls(const v1::BackupState& state) {
+  uint64_t last = 0;
+  for (const v1::FullBackup& full : state.fulls()) {
+    GRAPHDB_CHECK_GT(full.moment().timestamp(), last) << "the full snapshots are out of order";
+    last = full.moment().timestamp();
+    GRAPHDB_CHECK_GE(last, full.chain()) << "a full snapshot is older than its chain";
+  }
+  GRAPHDB_CHECK_GE(state.usable_from(), state.pruned_below()) << "pruned moments are promised";
+  for (const v1::RunningFull* run : {&state.running_full(), &state.first_full()}) {
+    GRAPHDB_CHECK_GE(state.last_full_begun(), run->full().moment().timestamp())
+        << "the full snapshot could enter the state a second time";
+  }
+  if (!HasBase(state)) return;
+  const v1::FullBackup& base = *state.fulls().rbegin();
+  GRAPHDB_CHECK(base.chain() == 0 || base.chain() == state.hold().begin())
+      << "the base of chain " << state.hold().begin() << " belongs to chain " << base.chain();
+  GRAPHDB_CHECK_GE(state.newest().timestamp(), state.through().timestamp());
+  GRAPHDB_CHECK_LE(state.newest().timestamp(), std::max(state.through().timestamp(), last));
+}
+
+void CheckChain(const v1::BackupState& state) {
+  GRAPHDB_CHECK_GE(state.through().timestamp(), state.hold().begin());
+  GRAPHDB_CHECK(!state.has_first_full() || state.first_full().backup_hold() == state.hold().id())
+      << "the first full snapshot of an ended chain is still due";
+  const auto is_earlier = [](const v1::BackupNote& a, const v1::BackupNote& b) {
+    return a.timestamp() < b.timestamp();
+  };
+  GRAPHDB_CHECK(absl::c_is_sorted(state.notes(), is_earlier) && state.notes_size() <= kNotesMax);
 }
 
 }  // namespace
@@ -45,6 +80,10 @@ bool Driver::IsReady(const Activity& activity) const {
 void Driver::Tick() {
   const v1::MetaStateView& meta = context_.host.Meta();
   const v1::BackupState& state = meta.backup();
+  if (CostlyChecksEnabled()) {
+    CheckFulls(state);
+    CheckChain(state);
+  }
   if (!state.running() && !state.has_hold()) return StartFullIfDue();
   NoticeMigration();
   const Instant now = context_.env.clock.Monotonic();

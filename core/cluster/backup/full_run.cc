@@ -1,6 +1,5 @@
 #include "core/cluster/backup/full_run.h"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/sha256.h"
@@ -74,7 +74,14 @@ FullRun::FullRun(const control::Context& context, v1::MetaStateView meta, v1::Ru
 }
 
 Task<absl::Status> FullRun::Write() {
+  const v1::FullBackup& full = run_.full();
+  GRAPHDB_CHECK_SIM(run_.backup_hold() == backup_hold_.id() &&
+                    full.moment().timestamp() >= backup_hold_.begin())
+      << "the snapshot of timestamp " << full.moment().timestamp() << " is of another chain";
+  GRAPHDB_CHECK_SIM(!IsAtSwitch() || IsSameRun(meta_.backup(), run_))
+      << "the snapshot at a switch is not recorded";
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Open());
+  GRAPHDB_CHECK_SIM(writer_.parts() == full.parts()) << "the stored parts were not taken over";
   GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyElements());
   co_return co_await Finish();
 }
@@ -242,6 +249,8 @@ Task<absl::Status> FullRun::EndPart() {
 }
 
 Task<absl::Status> FullRun::RecordCheckpoint() {
+  GRAPHDB_CHECK_SIM(writer_.parts() > run_.full().parts() && writer_.data()->empty())
+      << "the checkpoint covers elements that are in no part";
   run_.mutable_full()->set_parts(writer_.parts());
   run_.set_stored_bytes(writer_.stored_bytes());
   run_.set_parts_digest(DigestOfParts(writer_.hashes()));
@@ -252,11 +261,15 @@ Task<absl::Status> FullRun::RecordCheckpoint() {
     // A snapshot that has left the state never enters it again, because its parts may be gone.
     const bool enters = !state->has_running_full() && state->last_full_begun() < at;
     if (known ? state->running_full().abandoned() : !enters) return EndedElsewhere();
+    const v1::RunningFull& stored = state->running_full();
+    GRAPHDB_CHECK_SIM(stored.file_state() != run_.file_state() ||
+                      stored.parts_digest() == run_.parts_digest())
+        << "two nodes have divided the snapshot of timestamp " << at << " into different parts";
     if (known && state->running_full().full().parts() >= writer_.parts()) return absl::OkStatus();
     run_.set_finishing(state->running_full().finishing());
     *state->mutable_running_full() = run_;
     // The chain of a later switch may have begun beside this snapshot.
-    state->set_last_full_begun(std::max(state->last_full_begun(), at));
+    if (at > state->last_full_begun()) state->set_last_full_begun(at);
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await context_.MetaState());
@@ -279,6 +292,9 @@ Task<absl::Status> FullRun::Finish() {
   if (may_be_recorded_) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(meta_, co_await Update(context_, meta_, mark));
   }
+  GRAPHDB_CHECK_SIM(source_->done()) << "the snapshot lacks elements";
+  GRAPHDB_CHECK_SIM(!IsSameRun(meta_.backup(), run_) || meta_.backup().running_full().finishing())
+      << "another node may remove the parts of this manifest";
   v1::BackupPiece manifest;
   if (run_.writer() != 0) manifest.add_writers(run_.writer());
   co_return co_await writer_.Finish(manifest);

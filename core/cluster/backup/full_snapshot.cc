@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/full_run.h"
@@ -55,6 +56,7 @@ bool IsInterruption(const v1::RunningFull& run, const absl::Status& status) {
 // What cannot be removed is left to pruning. One more part than recorded may have been stored.
 Task<absl::Status> RemoveParts(const Context& context, v1::MetaStateView meta,
                                v1::RunningFull run) {
+  GRAPHDB_CHECK_SIM(run.abandoned() && !run.finishing()) << "the parts may have a manifest";
   GRAPHDB_CO_ASSIGN_OR_RETURN(const StoreRef store,
                               OpenStore(context, meta.backup().settings().url()));
   // A copy inherits the record of a snapshot that its original may have finished since.

@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/api/moment.h"
 #include "core/cluster/backup/inventory.h"
@@ -115,6 +116,8 @@ Task<absl::Status> RemovePage(control::JobRef job, env::ObjectStore& store,
     std::vector<Completion<absl::Status>> removals;
     for (size_t i = first; i < std::min(first + kRemovalsAtOnce, objects.size()); ++i) {
       const std::string& name = objects[i].name;
+      GRAPHDB_CHECK_SIM(absl::StartsWith(name, job->request.backup().forget().history()))
+          << name << " is of another history";
       const bool is_claim = absl::StartsWith(name, claims);
       if (ParseObjectName(name) || ParseNote(name) || is_claim)
         removals.push_back(store.Remove(name));

@@ -6,6 +6,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 
 namespace graphdb::cluster::backup {
@@ -62,6 +63,8 @@ Task<absl::Status> ForEachPage(env::ObjectStore& store, std::string prefix, Retr
       co_return page.status();
     }
     failures = 0;
+    GRAPHDB_CHECK_SIM(page->objects.empty() || page->objects.front().name > after)
+        << "the listing repeats " << page->objects.front().name;
     const bool last = std::erase_if(page->objects, is_beyond) > 0 || !page->more;
     GRAPHDB_CO_RETURN_IF_ERROR(co_await visit(page->objects));
     if (last) co_return absl::OkStatus();

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -43,6 +45,22 @@ absl::Status AddCatalogs(const Context& context, const v1::MetaStateView& meta, 
   return absl::OkStatus();
 }
 
+// A restore to any moment of the piece finds its catalog and its time in the manifest.
+void CheckLogManifest(const Piece& piece, const v1::BackupPiece& manifest) {
+  GRAPHDB_CHECK(piece.chain <= piece.from && piece.from < piece.to) << piece.ObjectName();
+  GRAPHDB_CHECK(!manifest.has_predecessor() ||
+                manifest.predecessor().timestamp() == piece.from.value())
+      << piece.ObjectName() << " does not continue its predecessor";
+  for (int i = 1; i < manifest.catalogs_size(); ++i) {
+    const Timestamp at(manifest.catalogs(i).timestamp());
+    GRAPHDB_CHECK(piece.from < at && at <= piece.to)
+        << piece.ObjectName() << " has the catalog of timestamp " << at.value();
+  }
+  const std::vector<shard::TimeMark> marks = shard::UnpackMarks(manifest.marks());
+  GRAPHDB_CHECK(!marks.empty() && marks.back().timestamp >= piece.to)
+      << piece.ObjectName() << " lacks the time of its end";
+}
+
 // The records are stored as they are. A restore skips those outside the piece's range.
 Task<absl::Status> WritePiece(const Context& context, v1::StandingHold hold, ClosedLog log,
                               const Piece& piece, v1::BackupPiece manifest, PieceWriter* writer) {
@@ -50,14 +68,21 @@ Task<absl::Status> WritePiece(const Context& context, v1::StandingHold hold, Clo
     v1::ReadChanges& range = log.ranges[shard];
     range.set_above(piece.from.value());
     while (range.first() < range.end()) {
+      const uint64_t first = range.first();
       GRAPHDB_CO_ASSIGN_OR_RETURN(
           const std::string page,
           co_await control::ReadChangePage(context, ShardId(static_cast<uint16_t>(shard)), &range));
+      GRAPHDB_CHECK_SIM(first < range.first() && range.first() <= range.end())
+          << "the page of shard " << shard << " from record " << first << " ends at "
+          << range.first();
       writer->data()->append(page);
       GRAPHDB_CO_RETURN_IF_ERROR(co_await writer->Flush());
       if (!IsInCharge(context, hold)) co_return absl::CancelledError("");
     }
   }
+  const auto is_read = [](const v1::ReadChanges& range) { return range.first() >= range.end(); };
+  GRAPHDB_CHECK_SIM(absl::c_count_if(log.ranges, is_read) == context.options.num_shards)
+      << "the piece lacks records of a shard";
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   GRAPHDB_CO_RETURN_IF_ERROR(control::CheckHistoryOf(hold, meta));
   // After another leader's checkpoint, the earlier versions of the catalog may be gone.
@@ -75,6 +100,7 @@ Task<absl::Status> WritePiece(const Context& context, v1::StandingHold hold, Clo
     const Timestamp at(step.timestamp());
     if (piece.from < at && at <= piece.to) *manifest.add_steps() = step;
   }
+  if (CostlyChecksEnabled()) CheckLogManifest(piece, manifest);
   co_return co_await writer->Finish(std::move(manifest));
 }
 
@@ -116,6 +142,9 @@ Task<absl::Status> ShipPiece(const Context& context, v1::MetaStateView meta, Sto
     return absl::OkStatus();
   };
   GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await Update(context, meta, checkpoint));
+  GRAPHDB_CHECK_SIM(meta.backup().hold().id() != hold.id() ||
+                    meta.backup().through().timestamp() >= piece.to.value())
+      << "the hold would move beyond the checkpoint";
   co_await Claim::Renew(store, meta);
   if (log.budget_used_percent < kAdvanceAtBudgetPercent &&
       StreamSeed(piece.to.value(), "backup.advance", 0) % kPiecesPerAdvance() != 0) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster::backup {
@@ -38,6 +39,18 @@ std::optional<v1::BackupRange> ClipRange(v1::BackupRange range, const v1::Moment
   if (last.timestamp() < range.last().timestamp()) *range.mutable_last() = last;
   if (range.first().timestamp() > range.last().timestamp()) return std::nullopt;
   return range;
+}
+
+// Every moment of a period can be restored only if all of it lies in one chain.
+void CheckPeriod(const v1::BackupRange& period, const v1::BackupState& state) {
+  const uint64_t first = period.first().timestamp();
+  GRAPHDB_CHECK_GE(first, state.usable_from());
+  GRAPHDB_CHECK_GE(first, state.fulls().rbegin()->chain()) << "the period spans a gap";
+  GRAPHDB_CHECK_LE(period.last().timestamp(), std::max(state.through().timestamp(), first))
+      << "the period ends beyond the log";
+  GRAPHDB_CHECK(!state.has_hold() || first >= state.hold().begin() ||
+                period.last().timestamp() <= state.hold().begin())
+      << "the period reaches into a chain without a full snapshot";
 }
 
 }  // namespace
@@ -86,6 +99,7 @@ std::optional<v1::BackupRange> PeriodOf(const v1::MetaStateView& meta) {
   period.set_history(state.fulls().rbegin()->history());
   *period.mutable_first() = first;
   *period.mutable_last() = first.timestamp() > state.newest().timestamp() ? first : state.newest();
+  if (CostlyChecksEnabled()) CheckPeriod(period, state);
   return period;
 }
 

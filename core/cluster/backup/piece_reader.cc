@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/sha256.h"
 #include "core/base/status_macros.h"
@@ -92,6 +93,10 @@ Task<absl::StatusOr<std::string>> PieceReader::Take(std::string name) {
 
 Task<absl::StatusOr<std::string>> PieceReader::Next() {
   constexpr auto kLane = env::Workers::Lane::kBackground;
+  GRAPHDB_CHECK(!done());
+  GRAPHDB_CHECK_SIM(manifest_.has_value() ? manifest_->name() == pieces_[position_].ObjectName()
+                                          : parts_read_ == 0)
+      << "the reader has kept the state of an earlier piece";
   const Piece& piece = pieces_[position_];
   if (!manifest_.has_value()) {
     const std::string name = piece.ObjectName();

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/sha256.h"
 #include "core/base/status_macros.h"
@@ -13,11 +14,14 @@ PieceWriter::PieceWriter(env::ObjectStore& store, env::Workers* workers, Piece p
     : store_(store), workers_(workers), piece_(std::move(piece)), options_(std::move(options)) {}
 
 void PieceWriter::Continue(std::vector<std::string> hashes, uint64_t stored_bytes) {
+  GRAPHDB_CHECK(hashes_.empty()) << "parts have been stored already";
   hashes_ = std::move(hashes);
   stored_bytes_ = stored_bytes;
 }
 
 Task<absl::Status> PieceWriter::Store(uint32_t part, std::string content) {
+  GRAPHDB_CHECK_SIM(finishing_ ? part == 0 : part == hashes_.size() + 1)
+      << piece_.ObjectName(part) << " is out of turn";
   const auto encode = [&content, part] {
     content = EncodeObject(content);
     const Sha256Digest hash = part == 0 ? Sha256Digest() : Sha256Of(content);
@@ -48,6 +52,7 @@ Task<absl::Status> PieceWriter::Finish(v1::BackupPiece manifest) {
   manifest.set_name(piece_.ObjectName());
   for (const std::string& hash : hashes_) manifest.add_part_sha256(hash);
   manifest.set_data(std::move(data_));
+  GRAPHDB_CHECK_SIM(static_cast<uint32_t>(manifest.part_sha256_size()) == parts());
   finishing_ = true;
   std::string content = manifest.SerializeAsString();
   co_return co_await Store(0, std::move(content));

@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -84,6 +85,9 @@ Task<absl::Status> RemoveExpired(const Context& context, const v1::MetaStateView
       continue;
     }
     if (!IsInCharge(context, meta.backup().hold())) co_return absl::CancelledError("");
+    const Timestamp base(HorizonOf(meta)->moment().timestamp());
+    GRAPHDB_CHECK_SIM(parsed->piece.full ? parsed->piece.to < base : parsed->piece.to <= base)
+        << object.name << " is needed from timestamp " << base.value() << " on";
     GRAPHDB_COVER("backup.pruned");
     auto removed = store.Remove(object.name);
     const absl::Status status = co_await removed;
@@ -129,6 +133,10 @@ Task<absl::Status> Prune(const Context& context, Progress* progress) {
   }
   const uint64_t horizon = HorizonOf(meta)->moment().timestamp();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await GiveUpBelow(context, meta, horizon));
+  GRAPHDB_CHECK_SIM(progress->verified_full == horizon) << "the remaining base has not been read";
+  GRAPHDB_CHECK_SIM(HorizonOf(meta)->clock_ms() + state.settings().keep_ms() <=
+                    meta.past().clock_ms())
+      << "moments before timestamp " << horizon << " must still be kept";
   const VisitPage prune = [&](const Objects& objects) {
     return RemoveExpired(context, meta, *store, objects);
   };

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/branches.h"
@@ -188,6 +189,21 @@ std::string WarnOfLaterChain(const std::vector<Chain>& chains, const Piece& last
   return "";
 }
 
+// The pieces are of one chain, leave no hole, and end with the first that has the moment.
+void CheckRoute(const Route& route) {
+  const Piece& full = route.pieces.full;
+  GRAPHDB_CHECK(full.full && full.to <= route.at) << full.ObjectName() << " is too new";
+  Timestamp reached = full.to;
+  for (const Piece& log : route.pieces.logs) {
+    GRAPHDB_CHECK(!log.full && log.history == full.history && log.chain == full.chain)
+        << log.ObjectName() << " is of another chain than " << full.ObjectName();
+    GRAPHDB_CHECK(log.from <= reached && reached < std::min(log.to, route.at))
+        << log.ObjectName() << " does not continue timestamp " << reached.value();
+    reached = log.to;
+  }
+  GRAPHDB_CHECK_GE(reached.value(), route.at.value()) << "the pieces end before the moment";
+}
+
 }  // namespace
 
 Task<absl::StatusOr<std::vector<Chain>>> ListChains(env::ObjectStore& store, Retry retry,
@@ -249,6 +265,7 @@ Task<absl::StatusOr<Route>> PlanRoute(env::ObjectStore& store, Wish wish, Retry 
   if (const v1::BackupNote* const fork = FindFork(notes, route.pieces.last(), route.at)) {
     route.warning = HoleText(*fork);
   }
+  if (CostlyChecksEnabled()) CheckRoute(route);
   co_return route;
 }
 

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster::backup {
@@ -15,6 +16,14 @@ bool InOneChain(const Piece& a, const Piece& b) {
 
 bool IsSamePiece(const Piece& a, const Piece& b) {
   return a.to == b.to && a.from == b.from && a.full == b.full && InOneChain(a, b);
+}
+
+// Whether a restore to a moment of `range` may choose the piece, which is of the same chain.
+bool IsWithin(const Piece& piece, const v1::BackupRange& range) {
+  const Timestamp first(range.first().timestamp());
+  const Timestamp last(range.last().timestamp());
+  if (piece.full) return first <= piece.to && piece.to <= last;
+  return first < last && piece.from < last && first < piece.to;
 }
 
 }  // namespace
@@ -119,6 +128,10 @@ void Survey::Narrow(const std::vector<const Piece*>& intact, const v1::BackupRan
   remains.set_history(period.history());
   *remains.mutable_first() = bases[oldest]->End();
   *remains.mutable_last() = end.timestamp() >= last ? period.last() : end;
+  for (const Fault& fault : faults_) {
+    GRAPHDB_CHECK_SIM(!InOneChain(fault.piece, *bases.back()) || !IsWithin(fault.piece, remains))
+        << "the remaining period needs " << fault.piece.ObjectName();
+  }
   if (!ahead && end.timestamp() >= last) loss->usable_from = remains.first().timestamp();
   if (!loss->what.empty()) return;
   loss->what =

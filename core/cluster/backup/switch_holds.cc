@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/notes.h"
@@ -81,6 +82,16 @@ absl::StatusOr<NextChain> PlanChain(const Context& context, const v1::MetaStateV
   return next;
 }
 
+bool KeepChangesFor(const ControlReplies& shards, const v1::StandingHold& hold) {
+  const auto keeps = [&hold](const v1::ShardHold& one) {
+    return one.id() == hold.id() && one.keeps_changes() && !one.over_budget() &&
+           one.primary_from().timestamp() >= hold.begin();
+  };
+  return absl::c_all_of(shards, [&keeps](const v1::ShardControlReply& shard) {
+    return absl::c_any_of(shard.holds(), keeps);
+  });
+}
+
 bool HaveOneRole(const ControlReplies& shards) {
   return absl::c_all_of(shards, [&shards](const v1::ShardControlReply& one) {
     return one.live().role().epoch() == shards.front().live().role().epoch();
@@ -119,6 +130,7 @@ Task<absl::StatusOr<std::optional<NextChain>>> FindNextChain(const Context& cont
     const bool passed = found.begin().value() <= meta.backup().through().timestamp();
     if (!passed && found.intact && everywhere) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(NextChain next, PlanChain(context, meta, found));
+      GRAPHDB_CHECK_SIM(KeepChangesFor(shards, next.hold)) << "a shard lacks changes of the chain";
       co_return std::optional(std::move(next));
     }
     if (!passed && !everywhere && !HaveOneRole(shards)) {
