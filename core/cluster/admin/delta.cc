@@ -3,8 +3,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/file_stream.h"
 #include "core/cluster/admin/holds.h"
@@ -235,6 +237,9 @@ control::JobResult WriteDelta(control::JobRef job, snapshot::SnapshotHeader head
   for (uint16_t shard = 0; shard < job->context.options.num_shards; ++shard) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await CopyShard(job, ShardId(shard), header, &backlog, &file));
   }
+  const auto is_read = [](const v1::ReadChanges& range) { return range.first() >= range.end(); };
+  GRAPHDB_CHECK_SIM(absl::c_count_if(backlog.ranges, is_read) == job->context.options.num_shards)
+      << "the delta lacks records of a shard";
   co_return file.Finish();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/control/shard_control.h"
@@ -36,6 +37,7 @@ class KeyCarrier {
       *open.emplace_back(ShardId(shard), v1::ShardControl()).second.mutable_list_key_changes() =
           page_;
     }
+    size_t finished = 0;  // shards
     while (!open.empty() && !ended_ && !kept_.empty()) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies pages,
                                   co_await control::Control(context_, open));
@@ -51,6 +53,12 @@ class KeyCarrier {
         rest.push_back(std::move(open[i]));
       }
       open = std::move(rest);
+      finished +=
+          static_cast<size_t>(absl::c_count_if(pages, [](const v1::ShardControlReply& page) {
+            return page.key_changes_next().empty();
+          }));
+      GRAPHDB_CHECK_SIM(finished + open.size() == context_.options.num_shards)
+          << "the keys of a shard are not carried to their end";
     }
     co_return absl::OkStatus();
   }
@@ -73,6 +81,12 @@ class KeyCarrier {
         if (static_cast<uint32_t>(keys->changes_size()) >= page_.entries_max())
           filling.erase(shard);
       }
+    }
+    if (CostlyChecksEnabled()) {
+      int unwritten = 0;
+      for (const v1::ShardControlReply& page : pages) unwritten += page.key_changes_size();
+      for (const auto& write : writes) unwritten -= write.second.import_keys().changes_size();
+      GRAPHDB_CHECK_EQ(unwritten, 0) << "changes of keys are left out";
     }
     return writes;
   }

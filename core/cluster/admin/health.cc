@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/functional/function_ref.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/health_advice.h"
 #include "core/cluster/members/readiness.h"
@@ -53,6 +54,7 @@ class GroupCensus {
         nodes_[node].status.has_value() ? out.add_copying(name) : out.add_awaited(name);
       }
     }
+    if (CostlyChecksEnabled()) Check(out);
     return out;
   }
 
@@ -78,6 +80,27 @@ class GroupCensus {
   }
 
  private:
+  // The invariants of health.h, and what each state promises.
+  void Check(const v1::GroupHealth& health) const {
+    for (const uint32_t node : current_) {
+      GRAPHDB_CHECK(Votes(node) && Answers(node) && !IsDamaged(node) && !nodes_[node].IsUnfit())
+          << nodes_[node].name << " counts as current";
+    }
+    const auto is_down = [this](uint32_t node) {
+      return !Answers(node) || !running_.contains(node);
+    };
+    const auto is_lost = [&is_down](const NodeNumbers& half) {
+      return 2 * static_cast<size_t>(absl::c_count_if(half, is_down)) >= half.size();
+    };
+    GRAPHDB_CHECK_EQ(health.state() == v1::GroupHealth::NO_MAJORITY,
+                     is_lost(voters_) || (!outgoing_.empty() && is_lost(outgoing_)));
+    if (health.state() != v1::GroupHealth::WHOLE) return;
+    GRAPHDB_CHECK(!health.leader().empty());
+    GRAPHDB_CHECK_GE(static_cast<size_t>(health.current_size()),
+                     std::max(target_.size(), voters_.size()))
+        << "group " << group_.value() << " counts as whole";
+  }
+
   bool Answers(uint32_t node) const {
     return node < nodes_.size() && nodes_[node].status.has_value();
   }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_format.h"
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/holds.h"
 #include "core/shard/cluster_version.h"
@@ -17,6 +18,8 @@ Task<absl::StatusOr<graph::History>> BeginHistory(const control::Context& contex
   graph::History next;
   next.parent = HistoryOf(meta).id;
   GRAPHDB_CO_ASSIGN_OR_RETURN(next.forked_at, co_await context.router.GetTimestamp());
+  GRAPHDB_CHECK_SIM(next.forked_at > HistoryOf(meta).forked_at)
+      << "the new history would begin before its parent";
   if (!shard::FeaturesOf(meta).histories) co_return next;
   Random random = context.env.random.Stream("cluster.history", next.forked_at.value());
   const uint64_t high = random.Next();

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/carried_indexes.h"
 #include "core/cluster/admin/import_batch.h"
@@ -298,6 +299,10 @@ Progress SortedBatch(control::JobRef job) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await AwaitEarlierBatches(job, token));
       continue;
     }
+    GRAPHDB_CHECK_SIM(batch.versions_before() <= copy.versions_done() &&
+                      copy.versions_done() < batch.versions_done())
+        << "the batch after version " << batch.versions_before() << " would be recorded after "
+        << copy.versions_done();
     copy.set_versions_done(batch.versions_done());
     copy.set_records_done(batch.records_done());
     GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await Store(job->context, copy));
@@ -340,6 +345,9 @@ State Commit(control::JobRef job, v1::CopyState copy) {
   const absl::StatusOr<v1::MetaResponse> raised = co_await context.router.AskMeta(raise);
   if (!raised.ok()) co_return raised.status();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp floor, co_await context.router.GetTimestamp());
+  GRAPHDB_CHECK_SIM(copy.phase() == v1::COPY_RUNNING && !copy.aborted() &&
+                    copy.through() < copy.to_timestamp())
+      << "no import is left to complete";
   copy.set_floor(floor.value());
   if (!of_rows) copy.set_through(copy.to_timestamp());
   copy.clear_sorted();

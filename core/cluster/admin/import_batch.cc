@@ -5,7 +5,9 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/range_read.h"
@@ -134,6 +136,11 @@ uint64_t DeletionTimestamp(const v1::CopyState& copy, const v1::ReadEntry& absen
   return std::min(std::max(absent.version(), copy.through()) + 1, copy.to_timestamp());
 }
 
+bool IsInBatch(const v1::ImportBatch& batch, const std::string& key) {
+  return absl::c_any_of(batch.elements(),
+                        [&key](const v1::StoredElement& one) { return one.key() == key; });
+}
+
 // Deletes what the cluster has in the batch's range and the file lacks.
 Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState copy) {
   const v1::ImportBatch& batch = job->request.import().batch();
@@ -155,6 +162,10 @@ Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState c
       tombstone.set_key(entry.key());
       tombstone.set_timestamp(DeletionTimestamp(copy, entry));
       tombstone.set_deleted(true);
+      GRAPHDB_CHECK_SIM(!IsInBatch(batch, entry.key()) &&
+                        tombstone.timestamp() >= entry.version() &&
+                        tombstone.timestamp() > copy.through())
+          << storage::DescribeKey(entry.key()) << " cannot be deleted at " << tombstone.timestamp();
       GRAPHDB_CO_RETURN_IF_ERROR(rounds.Add(tombstone));
       ++removed;
     }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/carried_indexes.h"
@@ -10,6 +11,28 @@
 #include "core/cluster/control/shard_control.h"
 
 namespace graphdb::cluster::admin::import_steps {
+namespace {
+
+// What the steps assume of every state that the meta group has stored.
+void CheckCopyState(const v1::CopyState& copy) {
+  GRAPHDB_CHECK_LE(copy.token(), copy.revision());
+  GRAPHDB_CHECK(!copy.yields() || !copy.rows_name().empty()) << "only a load of rows yields";
+  if (copy.phase() == v1::COPY_PREPARING || copy.phase() == v1::COPY_RUNNING) {
+    GRAPHDB_CHECK(!copy.aborted() && copy.partial_through() >= copy.to_timestamp())
+        << "the versions of the import are not marked as partial";
+    GRAPHDB_CHECK(!copy.clear() || (copy.through() == 0 && copy.versions_done() == 0))
+        << "the progress of a graph that is being removed was kept";
+    GRAPHDB_CHECK(!copy.clear() || copy.phase() == v1::COPY_PREPARING);
+  } else if (copy.phase() != v1::COPY_BLOCKING) {
+    GRAPHDB_CHECK(!control::IsPartial(copy) && !copy.sorted() && !copy.clear() &&
+                  !copy.unreadable())
+        << "the cluster would serve an unfinished import";
+  }
+  if (copy.phase() != v1::COPY_IDLE) return;
+  GRAPHDB_CHECK(copy.rows_name().empty() && !copy.has_next_indexes());
+}
+
+}  // namespace
 
 absl::Status ContendedError() {
   return absl::AbortedError("other requests keep changing the state of the import");
@@ -22,6 +45,7 @@ State Load(const control::Context& context) {
 
 State Store(const control::Context& context, v1::CopyState next) {
   next.set_revision(next.revision() + 1);
+  if (CostlyChecksEnabled()) CheckCopyState(next);
   v1::MetaRequest request;
   *request.mutable_put_copy()->mutable_state() = std::move(next);
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaResponse response,
@@ -95,6 +119,8 @@ State TakeOver(const control::Context& context, v1::CopyState copy, uint64_t run
 }
 
 State BeginAbort(const control::Context& context, v1::CopyState copy, uint64_t run) {
+  GRAPHDB_CHECK_SIM(copy.phase() != v1::COPY_IDLE && copy.phase() != v1::COPY_ENDING)
+      << "the outcome of the import is decided";
   // A sorted import has begun with an empty graph, which is quicker to return to.
   if (copy.sorted()) copy.set_clear(true);
   // Once pages are removed, a repeated import cannot skip any record.

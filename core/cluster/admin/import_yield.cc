@@ -32,6 +32,8 @@ Task<absl::Status> RemoveYieldingLoad(const control::Context& context, bool begi
                (copy.run() == kYieldingRun && copy.phase() == v1::COPY_BLOCKING)) {
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy, co_await import_steps::FinishAbort(job, copy));
     } else {
+      GRAPHDB_CHECK_SIM(copy.run() != kYieldingRun)
+          << "one node would take the removal from another";
       GRAPHDB_COVER("cluster.import_yields");
       if (!GRAPHDB_MUTANT("rule-M10.load-is-told")) copy.set_yielded_run(copy.run());
       GRAPHDB_CO_ASSIGN_OR_RETURN(copy,

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/admin/holds.h"
@@ -67,6 +68,11 @@ std::vector<std::string> ChooseSpareHolds(std::vector<HoldView> holds, const std
   for (; deltas >= kDeltaHoldsMax && spare.size() < kReleasesPerDeltaMax; --deltas) {
     const std::optional<size_t> index = Cheapest(holds, deltas, base_id);
     if (!index.has_value()) break;
+    const auto later = holds.begin() + static_cast<std::ptrdiff_t>(*index) + 1;
+    GRAPHDB_CHECK_SIM(IsOfDelta(holds[*index]) && holds[*index].info.id() != base_id &&
+                      static_cast<size_t>(std::count_if(later, holds.end(), IsOfDelta)) >=
+                          kLatestDeltaHolds)
+        << "hold " << holds[*index].info.id() << " is not spare";
     spare.push_back(holds[*index].info.id());
     holds.erase(holds.begin() + static_cast<std::ptrdiff_t>(*index));
   }
