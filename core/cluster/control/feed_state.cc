@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/control/meta_cell.h"
 #include "core/cluster/control/past.h"
@@ -50,19 +51,26 @@ Task<absl::StatusOr<v1::MetaStateView>> DropFeedHold(const Context& context,
   co_return co_await UpdateCell<v1::FeedState>(context, std::move(meta), forget);
 }
 
-Task<absl::Status> NoteFeedUse(const Context& context) {
+Duration TimeToFeedRenewal(const Context& context, const v1::MetaStateView& meta) {
   const uint64_t period_ms =
       static_cast<uint64_t>(context.options.history.changes_retention.milliseconds()) /
       kFeedRenewalsPerRetention;
-  const CellEdit<v1::FeedState> renew = [period_ms](const v1::MetaStateView& meta,
-                                                    v1::FeedState* state) {
-    const uint64_t now_ms = meta.past().clock_ms();
-    if (state->has_hold() && state->used_ms() + period_ms < now_ms) state->set_used_ms(now_ms);
+  const uint64_t now_ms = meta.past().clock_ms();
+  const uint64_t used_ms = meta.feed().has_hold() ? meta.feed().used_ms() : now_ms;
+  return Duration::Milliseconds(static_cast<int64_t>(used_ms + period_ms - now_ms));
+}
+
+Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const Context& context, v1::MetaStateView meta) {
+  if (GRAPHDB_MUTANT("rule-B7.renews-by-leader") &&
+      TimeToFeedRenewal(context, context.host.Meta()) >= Duration()) {
+    co_return meta;
+  }
+  const CellEdit<v1::FeedState> renew = [&context](const v1::MetaStateView& now,
+                                                   v1::FeedState* state) {
+    if (TimeToFeedRenewal(context, now) < Duration()) state->set_used_ms(now.past().clock_ms());
     return absl::OkStatus();
   };
-  const v1::MetaStateView& known = context.host.Meta();
-  if (known.feed().used_ms() + period_ms >= known.past().clock_ms()) co_return absl::OkStatus();
-  co_return (co_await UpdateCell<v1::FeedState>(context, known, renew)).status();
+  co_return co_await UpdateCell<v1::FeedState>(context, std::move(meta), renew);
 }
 
 }  // namespace graphdb::cluster::control

@@ -31,7 +31,11 @@ Task<absl::StatusOr<v1::MetaStateView>> RecordFeedHold(const Context& context,
 // Releases the hold of `meta`, and then removes its record.
 Task<absl::StatusOr<v1::MetaStateView>> DropFeedHold(const Context& context,
                                                      v1::MetaStateView meta);
-// Keeps the hold from being dropped as unused. It changes the meta state only now and then.
-Task<absl::Status> NoteFeedUse(const Context& context);
+// For how long the use of the feed that `meta` records still counts as recent. It is negative if a
+// renewal is due.
+Duration TimeToFeedRenewal(const Context& context, const v1::MetaStateView& meta);
+// Keeps the hold from being dropped as unused, and changes the meta state only if a renewal is due.
+// `meta` must come from the leader, because the clock of a stalled replica stands still.
+Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const Context& context, v1::MetaStateView meta);
 
 }  // namespace graphdb::cluster::control

@@ -172,9 +172,18 @@ class Stream {
         " begins after timestamp ", changes_above.value()));
   }
 
+  Task<absl::Status> RenewIfDue() {
+    const Instant now = context_.env.clock.Monotonic();
+    if (renew_at_.has_value() && now <= *renew_at_) co_return absl::OkStatus();
+    GRAPHDB_CO_ASSIGN_OR_RETURN(v1::MetaStateView meta, co_await context_.MetaState());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await control::RenewFeed(context_, std::move(meta)));
+    renew_at_ = now + control::TimeToFeedRenewal(context_, meta);
+    co_return absl::OkStatus();
+  }
+
   Task<absl::Status> RunRound() {
     shards_.clear();
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await control::NoteFeedUse(context_));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await RenewIfDue());
     absl::StatusOr<control::ClosedLog> log = co_await control::CloseLog(context_, hold_, &shards_);
     if (RedirectOf(shards_, now_).has_value()) co_return absl::UnavailableError("not the primary");
     if (absl::IsDataLoss(log.status())) co_return Gone(log.status().message());
@@ -256,6 +265,7 @@ class Stream {
   const control::Context& context_;
   const uint64_t users_revision_ = context_.host.Meta().users().revision();
   v1::StandingHold hold_;
+  std::optional<Instant> renew_at_;
   std::string history_;             // of the cursors
   std::string asked_history_;       // empty unless the stream begins at a cursor
   bool from_time_ = false;          // it begins at a time of this database's clock

@@ -111,32 +111,6 @@ Task<absl::Status> RenameFeed(const control::Context& context, v1::MetaStateView
   co_return (co_await control::UpdateCell<v1::FeedState>(context, meta, rename)).status();
 }
 
-// Whether the last recorded use of the feed is recent enough at `now_ms` of the meta group's clock.
-bool IsRenewed(const control::Context& context, const v1::FeedState& feed, uint64_t now_ms) {
-  const auto retention_ms =
-      static_cast<uint64_t>(context.options.history.changes_retention.milliseconds());
-  return !feed.has_hold() ||
-         feed.used_ms() + retention_ms / control::kFeedRenewalsPerRetention >= now_ms;
-}
-
-// Unlike NoteFeedUse, it does not rely on this node's replica of the meta group. The clock of a
-// stalled replica stands still, so a renewal would never seem due.
-Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const control::Context& context,
-                                                  v1::MetaStateView meta) {
-  const v1::MetaStateView& own = context.host.Meta();
-  if (GRAPHDB_MUTANT("rule-B7.renews-by-leader") &&
-      IsRenewed(context, own.feed(), own.past().clock_ms())) {
-    co_return meta;
-  }
-  const control::CellEdit<v1::FeedState> renew = [&context](const v1::MetaStateView& now,
-                                                            v1::FeedState* state) {
-    const uint64_t now_ms = now.past().clock_ms();
-    if (!IsRenewed(context, *state, now_ms)) state->set_used_ms(now_ms);
-    return absl::OkStatus();
-  };
-  co_return co_await control::UpdateCell<v1::FeedState>(context, std::move(meta), renew);
-}
-
 // Begins, renames or renews the follower's feed. A renewal updates `facts->meta`.
 SideResult ContinueFeed(const control::Context& context, FeedFacts* facts, v1::FollowFeed follow) {
   v1::SideReply reply = FeedReply(context, *facts);
@@ -158,7 +132,7 @@ SideResult ContinueFeed(const control::Context& context, FeedFacts* facts, v1::F
   } else if (reply.feed().cursor_history() != follow.primary().cursor_history()) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await RenameFeed(context, facts->meta, follow.primary()));
   } else {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(facts->meta, co_await RenewFeed(context, facts->meta));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(facts->meta, co_await control::RenewFeed(context, facts->meta));
     co_return reply;
   }
   co_return co_await ReadFeed(context);
@@ -203,7 +177,9 @@ SideResult FollowFeed(const control::Context& context, v1::FollowFeed follow) {
   const uint64_t asked_ms = facts.meta.past().clock_ms();
   GRAPHDB_CO_ASSIGN_OR_RETURN(v1::SideReply reply, co_await ContinueFeed(context, &facts, follow));
   if (renews && !reply.refused() && reply.feed().obstacle().empty()) {
-    GRAPHDB_CHECK_SIM(IsRenewed(context, facts.meta.feed(), asked_ms))
+    // The clock may have advanced since the renewal was found unnecessary.
+    const auto since_ms = static_cast<int64_t>(facts.meta.past().clock_ms() - asked_ms);
+    GRAPHDB_CHECK_SIM(control::TimeToFeedRenewal(context, facts.meta).milliseconds() >= -since_ms)
         << "the follower's feed was last used at " << facts.meta.feed().used_ms()
         << " ms, and was not renewed at " << asked_ms << " ms";
   }
