@@ -6,6 +6,7 @@
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/env/inbox.h"
+#include "core/txn/client/commit_audit.h"
 
 namespace graphdb::txn {
 namespace {
@@ -20,9 +21,11 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
  public:
   // The coordinator is made in place: to move one would copy all that the transaction writes.
   template <typename... Arguments>
-  CommitDriver(ShardClient& client, CommitGuard guard, Arguments&&... arguments)
+  CommitDriver(ShardClient& client, CommitGuard guard, std::unique_ptr<CommitAudit> audit,
+               Arguments&&... arguments)
       : client_(client),
         guard_(std::move(guard)),
+        audit_(std::move(audit)),
         coordinator_(std::forward<Arguments>(arguments)...) {}
 
   Completion<CommitDecision> finished() const { return finished_; }
@@ -36,8 +39,10 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
       if (started && !guard_.Check(client_.Now()).ok()) {
         coordinator_.Step(commit_event::Cancel{}, &effects);
       }
+      if (audit_ != nullptr) audit_->OnEvent(next);
       coordinator_.Step(next, &effects);
       for (CommitEffect& effect : effects) {
+        if (audit_ != nullptr) audit_->OnEffect(effect);
         std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
       }
     });
@@ -74,6 +79,7 @@ class CommitDriver : public std::enable_shared_from_this<CommitDriver> {
 
   ShardClient& client_;
   const CommitGuard guard_;
+  const std::unique_ptr<CommitAudit> audit_;  // null without costly checks
   CommitCoordinator coordinator_;
   Inbox<CommitEvent> inbox_;
   bool decided_ = false;  // what may commit was sent
@@ -94,8 +100,10 @@ absl::Status CommitGuard::Check(Instant now) const {
 Task<CommitDecision> RunCommit(ShardClient& client, v1::TxnId txn, std::vector<CommitPart> parts,
                                size_t home, std::string result, CommitOptions options,
                                CommitGuard guard) {
-  const auto driver = std::make_shared<CommitDriver>(
-      client, std::move(guard), std::move(txn), std::move(parts), home, std::move(result), options);
+  auto audit = CostlyChecksEnabled() ? std::make_unique<CommitAudit>(txn, parts, home) : nullptr;
+  const auto driver =
+      std::make_shared<CommitDriver>(client, std::move(guard), std::move(audit), std::move(txn),
+                                     std::move(parts), home, std::move(result), options);
   driver->Post(commit_event::Start{});
   Completion<CommitDecision> finished = driver->finished();
   CommitDecision decision = co_await finished;

@@ -1,5 +1,6 @@
 #include "core/txn/client/conflict_queue.h"
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/storage/keys.h"
 
@@ -43,12 +44,14 @@ Task<bool> ConflictQueue::Enter(std::string key, Contention& contention,
 
 void ConflictQueue::Leave(const std::string& key) {
   const auto queue = queues_.find(key);
+  GRAPHDB_CHECK(queue != queues_.end()) << "nobody has the turn that is given up";
   if (queue->second.waiters.empty()) {
     queues_.erase(queue);
     return;
   }
   Waiter* const next = queue->second.waiters.front();
   queue->second.waiters.pop_front();
+  GRAPHDB_CHECK(!next->has_turn) << "a transaction with the turn still waits for it";
   next->has_turn = true;
   Wake(next->woken);
 }

@@ -1,6 +1,7 @@
 #include "core/txn/client/distributed_transaction.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/txn/client/commit_audit.h"
 #include "core/txn/client/commit_parts.h"
 #include "core/txn/client/constraint_check.h"
 #include "core/txn/client/expansion.h"
@@ -16,6 +18,7 @@
 #include "core/txn/client/ranked_search.h"
 #include "core/txn/client/read_status.h"
 #include "core/txn/client/touched_data.h"
+#include "core/txn/client/transaction_listener.h"
 #include "core/txn/client/writes_disabled.h"
 
 namespace graphdb::txn {
@@ -51,7 +54,9 @@ DistributedTransaction::DistributedTransaction(TransactionManager& manager, v1::
                                                bool read_only)
     : identity_(std::move(identity)),
       begun_(manager.client().Now()),
-      view_(manager, Timestamp(identity_.start_ts()), read_only) {}
+      view_(manager, Timestamp(identity_.start_ts()), read_only) {
+  if (transaction_listener != nullptr) transaction_listener->OnBegin(start_ts(), read_only);
+}
 
 // The commit copies the buffer and the read set, so they count twice.
 size_t DistributedTransaction::MemoryBytes() const {
@@ -238,6 +243,7 @@ void DistributedTransaction::SetSavepoint() {
   view_.writes.SetSavepoint();
   view_.reads.SetSavepoint();
   ids_.SetSavepoint();
+  if (transaction_listener != nullptr) transaction_listener->OnSavepoint(start_ts());
 }
 
 void DistributedTransaction::ReleaseSavepoint() {
@@ -250,6 +256,7 @@ Task<void> DistributedTransaction::UndoStep() {
   co_await view_.writes.UndoStep(view_.pacer);
   co_await view_.reads.UndoStep(view_.pacer);
   ids_.UndoStep();
+  if (transaction_listener != nullptr) transaction_listener->OnUndo(start_ts());
 }
 
 Task<absl::Status> DistributedTransaction::CheckStep(uint64_t schema_at_begin) {
@@ -286,6 +293,11 @@ Task<bool> DistributedTransaction::MoveTo(TimestampBlock block) {
     if (!unchanged) co_return false;
   }
   GRAPHDB_COVER("txn.refreshed");
+  GRAPHDB_CHECK(!committed_) << "a transaction moves after its commit";
+  GRAPHDB_CHECK_SIM(block.first > start_ts()) << "it moves back to " << block.first;
+  if (transaction_listener != nullptr) {
+    transaction_listener->OnMove(start_ts(), block.first, view_.reads.keys());
+  }
   identity_.set_start_ts(block.first.value());
   view_.snapshot.SetTimestamps(block);
   keys_.ForgetSchema();
@@ -309,6 +321,7 @@ Footprints DistributedTransaction::TakeFootprints() {
 
 AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   GRAPHDB_CHECK(!committed_) << "committed twice";
+  GRAPHDB_CHECK_EQ(identity_.start_ts(), start_ts().value()) << "it has read at another timestamp";
   committed_ = true;
   view_.writes.Seal();
   if (view_.writes.entries().empty()) {
@@ -327,12 +340,14 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   common.set_schema_revision(keys_.schema().revision());
   common.set_priority(priority_.value_or(0));
   common.set_builds_keys(builds_keys_);
+  const auto touched = CostlyChecksEnabled() ? std::make_unique<TouchedCopy>(view_) : nullptr;
   CommitParts cut;
   if (NeedsPieces(view_)) {
     cut = co_await PartsInPieces(view_, home, common, priority_ ? &footprints_ : nullptr);
   } else {
     cut = PartsOf(view_, home, common);
   }
+  if (touched != nullptr) touched->CheckParts(cut, home);
   in_pieces_ = !cut.parts[cut.home].pieces.empty();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckSizes(cut, result_.size(), view_.limits().commit_bytes_max));
   GRAPHDB_CO_RETURN_IF_ERROR(guard_.Check(view_.client().Now()));
@@ -342,8 +357,19 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   CommitDecision decided = co_await RunCommit(view_.client(), identity_, std::move(cut.parts),
                                               cut.home, result_, options, guard_);
   decision_ = std::move(decided);
-  if (decision_.state == CommitState::kCommitted) co_return CommitOutcome{decision_.commit_ts};
-  co_return co_await ExplainDecision();
+  if (decision_.state == CommitState::kCommitted) {
+    GRAPHDB_CHECK_SIM(decision_.duplicate || decision_.commit_ts > start_ts());
+    if (transaction_listener != nullptr && !decision_.duplicate) {
+      transaction_listener->OnCommit(start_ts(), decision_.commit_ts);
+    }
+    co_return CommitOutcome{decision_.commit_ts};
+  }
+  const absl::Status refusal = co_await ExplainDecision();
+  // Any other error promises that the request has had no effect.
+  const bool open =
+      decision_.state == CommitState::kUnknown || decision_.state == CommitState::kFenced;
+  GRAPHDB_CHECK_SIM(!refusal.ok() && absl::IsUnknown(refusal) == open) << refusal;
+  co_return refusal;
 }
 
 Task<absl::Status> DistributedTransaction::ExplainDecision() {

@@ -12,6 +12,7 @@
 #include "core/shard/index/search.h"
 #include "core/shard/node_filter.h"
 #include "core/txn/client/read_status.h"
+#include "core/txn/client/transaction_listener.h"
 
 namespace graphdb::txn {
 namespace {
@@ -60,6 +61,9 @@ void ElementSearcher::Start() {
 
 void ElementSearcher::Remember(const ElementSearch& search) {
   Start();
+  if (transaction_listener != nullptr) {
+    transaction_listener->OnSearch(view_.snapshot.ts(), FilterOf(search));
+  }
   if (view_.reads.validated()) view_.reads.searches().Remember(search);
 }
 

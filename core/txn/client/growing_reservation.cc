@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 
@@ -92,11 +93,14 @@ Task<GrowingReservation::Turn> GrowingReservation::Add(Request request) {
   for (const auto& [shard, take] : asks) pending.insert(shard);
   Turn turn;
   while (!pending.empty() && !request.gives_up()) {
+    GRAPHDB_CHECK(!asks.empty()) << "it waits for a shard that it does not ask";
     ShardRequests requests;
     for (auto& [shard, ask] : asks) {
       ask.set_since(request.start_ts.value());
       if (!granted_.empty() && gives_way) ask.set_impatience(v1::Reserve::BEHIND_OLDER);
       if (asks.size() > 1) ask.set_impatience(v1::Reserve::ALWAYS);
+      GRAPHDB_CHECK_SIM(granted_.empty() || ask.impatience() != v1::Reserve::NEVER)
+          << "it may wait for an older transaction while it has a grant";
       requests.emplace_back(shard, Number(std::move(ask)));
     }
     const ShardAnswers answers = co_await SendAll(client_, std::move(requests));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/storage/slots.h"
@@ -33,6 +34,8 @@ Task<absl::Status> IdAllocator::TakeBlock(uint32_t count) {
 }
 
 uint64_t IdAllocator::TakeId() {
+  GRAPHDB_CHECK_GT(block_.count, 0u) << "the id belongs to another gateway";
+  GRAPHDB_CHECK_SIM(block_.first > client_.IdFloor()) << "an import may have brought the same id";
   --block_.count;
   return block_.first++;
 }
@@ -46,6 +49,9 @@ AsyncOr<uint64_t> IdAllocator::NextOn(ShardId shard) {
   for (std::deque<uint64_t>& kept = kept_[shard]; !kept.empty();) {
     const uint64_t id = kept.front();
     kept.pop_front();
+    GRAPHDB_CHECK_SIM(client_.map().ShardOf(storage::SlotOfRaw(id)) == shard &&
+                      std::ranges::find(kept, id) == kept.end())
+        << "id " << id;
     if (id > client_.IdFloor()) co_return id;
   }
   co_return co_await NewestOn(shard);

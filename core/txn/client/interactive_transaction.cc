@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -80,6 +81,7 @@ void InteractiveTransaction::NoteActive() {
 }
 
 Task<absl::Status> InteractiveTransaction::Run(InteractiveStep step) {
+  GRAPHDB_CHECK_SIM(step_ == nullptr) << "two steps run at once";
   NoteActive();
   step_ = &step;
   if (step.writes) co_await manager_.MakeWayForWrite();
@@ -132,7 +134,9 @@ Task<absl::Status> InteractiveTransaction::RunInTurn(InteractiveStep& step) {
     const bool changed = turn.changed || (turns == 0 && GRAPHDB_BUGGIFY("txn.turn_finds_change"));
     if (!turn.granted || !changed) break;
     co_await txn_->UndoStep();
+    const Timestamp before = txn_->start_ts();
     const bool moved = co_await MoveForward();
+    GRAPHDB_CHECK_SIM(moved ? txn_->start_ts() > before : txn_->start_ts() == before);
     stuck_ = !moved;
     if (stuck_) Release();
     status = co_await RunFromSavepoint(step);
@@ -286,6 +290,7 @@ AsyncOr<RunOutcome> InteractiveTransaction::CommitOnce() {
   const absl::StatusOr<CommitOutcome> committed = co_await txn_->Commit();
   if (txn_->has_writes() && !txn_->in_pieces()) manager_.NoteCommit(Now() - begun);
   control_->may_commit = committed.ok() ? txn_->has_writes() : absl::IsUnknown(committed.status());
+  GRAPHDB_CHECK_SIM(committed.ok() == (txn_->decision().state == CommitState::kCommitted));
   if (!committed.ok()) co_return committed.status();
   RunOutcome outcome;
   outcome.commit_ts = committed->commit_ts;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace graphdb::txn {
 namespace {
 
@@ -25,6 +27,8 @@ const v1::ReadRangeResult* ReadCache::FindPage(const PageRequest& asked) {
   const Page* page = pages_.Find(asked.begin);
   const bool same = page != nullptr && page->end == asked.end && page->limit == asked.limit;
   if (!same || given_bytes_ >= bytes_max_) return nullptr;
+  GRAPHDB_CHECK_SIM(page->result.resume().empty() || page->result.resume() > asked.begin)
+      << "a cached page does not move its scan on";
   given_bytes_ += page->bytes;
   return &page->result;
 }
@@ -35,6 +39,8 @@ void ReadCache::AddKey(const std::string& key, const std::string* value) {
   if (held_bytes_ + bytes > bytes_max_) return;
   const bool added = value != nullptr ? keys_.Insert(key, *value) : keys_.Insert(key, std::nullopt);
   if (added) held_bytes_ += bytes;
+  GRAPHDB_CHECK_SIM((keys_.size() + pages_.size()) * kEntryBytes <= held_bytes_ &&
+                    held_bytes_ <= bytes_max_);
 }
 
 void ReadCache::AddPage(const PageRequest& asked, v1::ReadRangeResult result) {

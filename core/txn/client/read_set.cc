@@ -1,5 +1,8 @@
 #include "core/txn/client/read_set.h"
 
+#include <algorithm>
+
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/storage/element_keys.h"
 
@@ -51,11 +54,13 @@ std::vector<v1::NodeFilter> ReadSet::Filters() const {
 }
 
 void ReadSet::SetSavepoint() {
+  GRAPHDB_CHECK_SIM(!step_.has_value()) << "the last savepoint was not released";
   searches_.KeepRecent();
   step_ = Step{unique_keys_};
 }
 
 Task<void> ReadSet::UndoStep(Pacer& pacer) {
+  GRAPHDB_CHECK(step_.has_value()) << "there is no savepoint";
   Step undone = *std::exchange(step_, std::nullopt);
   for (const Keys::iterator& key : undone.keys) {
     keys_.erase(key);
@@ -69,6 +74,10 @@ Task<void> ReadSet::UndoStep(Pacer& pacer) {
   }
   unique_keys_ = undone.unique_keys_before;
   searches_.ForgetRecent();
+  if (!CostlyChecksEnabled()) co_return;
+  const auto is_unique = [](const std::string& key) { return storage::IsUniqueKey(key); };
+  GRAPHDB_CHECK_EQ(static_cast<size_t>(std::ranges::count_if(keys_, is_unique)), unique_keys_);
+  for (const auto& [begin, end] : ranges_) GRAPHDB_CHECK(begin < end) << "a range has lost its end";
 }
 
 }  // namespace graphdb::txn

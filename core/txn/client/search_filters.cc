@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/threshold.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/node_filter.h"
@@ -23,6 +24,7 @@ size_t BytesOf(const std::vector<graph::IndexRange>& ranges) {
 }
 
 std::vector<graph::IndexRange> Coarsen(std::vector<graph::IndexRange> ranges, size_t bytes_max) {
+  const auto exact = CostlyChecksEnabled() ? ranges : std::vector<graph::IndexRange>();
   ranges = graph::Normalize(std::move(ranges));
   while (ranges.size() > 1 && BytesOf(ranges) > bytes_max) {
     std::vector<graph::IndexRange> joined;
@@ -31,7 +33,20 @@ std::vector<graph::IndexRange> Coarsen(std::vector<graph::IndexRange> ranges, si
     }
     ranges = std::move(joined);
   }
+  for (const graph::IndexRange& one : exact) {
+    const auto wider =
+        std::ranges::partition_point(ranges, [&](const auto& kept) { return kept.end < one.end; });
+    GRAPHDB_CHECK(one.begin >= one.end || (wider != ranges.end() && wider->begin <= one.begin))
+        << "a filter loses values that were searched for";
+  }
   return ranges;
+}
+
+template <typename Searches>
+size_t CountHashes(const Searches& searches) {
+  size_t hashes = 0;
+  for (const auto& [what, searched] : searches) hashes += searched.hashes.size();
+  return hashes;
 }
 
 }  // namespace
@@ -83,11 +98,13 @@ void SearchFilters::KeepRecent() {
     AddRanges(recent.ranges, &kept);
   }
   recent_.clear();
+  GRAPHDB_CHECK_SIM(hashes_ == CountHashes(kept_));
 }
 
 void SearchFilters::ForgetRecent() {
   for (const auto& [what, recent] : recent_) hashes_ -= recent.hashes.size();
   recent_.clear();
+  GRAPHDB_CHECK_SIM(hashes_ == CountHashes(kept_));
 }
 
 std::vector<v1::NodeFilter> SearchFilters::All() const {

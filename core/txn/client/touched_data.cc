@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::txn {
@@ -12,6 +14,33 @@ namespace {
 
 constexpr size_t kFewKeys = ReadSet::kFewKeys;
 constexpr size_t kReservedValueBytesMax = 1'024;
+
+// Rule T11: each shard is asked about all that the transaction relies on there.
+void CheckRefreshIsComplete(const TransactionView& view, const ShardRequests& requests) {
+  const shard::ShardMap& map = view.client().map();
+  std::set<absl::string_view> keys;
+  ReadSet::Ranges ranges;
+  size_t searched_shards = 0;
+  for (const auto& [shard, request] : requests) {
+    const v1::ReadRequest& read = request.read();
+    GRAPHDB_CHECK_EQ(read.unchanged_since(), view.snapshot.ts().value());
+    keys.insert(read.keys().begin(), read.keys().end());
+    for (const v1::ReadRange& asked : read.ranges()) {
+      ranges.emplace(asked.range().begin(), asked.range().end());
+    }
+    searched_shards += read.filters().empty() ? 0 : 1;
+  }
+  for (const std::string& key : view.reads.keys()) {
+    GRAPHDB_CHECK(keys.contains(key)) << "a refresh omits " << storage::DescribeKey(key);
+  }
+  for (const auto& [key, write] : view.writes.entries()) {
+    GRAPHDB_CHECK(write.create || keys.contains(key))
+        << "a refresh omits the written " << storage::DescribeKey(key);
+  }
+  GRAPHDB_CHECK(ranges == view.reads.ranges()) << "a refresh omits a range that was read";
+  GRAPHDB_CHECK_EQ(searched_shards, view.reads.searches().empty() ? 0 : map.shards().size())
+      << "a refresh omits a search";
+}
 
 }  // namespace
 
@@ -91,6 +120,7 @@ ShardRequests RefreshRequests(const TransactionView& view, Timestamp to) {
     if (!write.create && !view.reads.keys().contains(key)) read_of(key).add_keys(key);
   }
   for (const auto& [begin, end] : view.reads.ranges()) {
+    if (GRAPHDB_MUTANT("rule-T11.refreshes-ranges")) break;
     v1::KeyRange* const range = read_of(begin).add_ranges()->mutable_range();
     range->set_begin(begin);
     range->set_end(end);
@@ -104,6 +134,7 @@ ShardRequests RefreshRequests(const TransactionView& view, Timestamp to) {
     read.set_unchanged_since(view.snapshot.ts().value());
     *requests.emplace_back(shard, v1::ShardRequest()).second.mutable_read() = std::move(read);
   }
+  if (CostlyChecksEnabled()) CheckRefreshIsComplete(view, requests);
   return requests;
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -300,6 +301,13 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
     if (answer->fence().state() != v1::FENCE_CLEAR) worst = answer->fence();
   }
   if (silent) co_return absl::UnknownError("a shard does not answer for the earlier attempt");
+  if (CostlyChecksEnabled() && worst.state() == v1::FENCE_CLEAR) {
+    const auto is_clear = [](const auto& answer) {
+      return answer.ok() && answer->fence().state() == v1::FENCE_CLEAR;
+    };
+    GRAPHDB_CHECK_EQ(std::ranges::count_if(answers, is_clear), std::ssize(client_.map().shards()))
+        << "the earlier attempt may still commit on a shard";
+  }
   co_return worst;
 }
 
@@ -465,6 +473,8 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   }
   if (!GRAPHDB_MUTANT("rule-T9.ends-keep-alive")) running_->writers.erase(start);
   if (!attempts->read_only) co_await txn.Discard();
+  // After an error, the body may run again.
+  GRAPHDB_CHECK_SIM(status.ok() == (txn.decision().state == CommitState::kCommitted)) << status;
   if (!status.ok()) co_return status;
   co_return outcome;
 }

@@ -1,5 +1,6 @@
 #include "core/txn/client/transaction_view.h"
 
+#include <memory>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -9,6 +10,7 @@
 #include "core/base/threshold.h"
 #include "core/graph/codec.h"
 #include "core/txn/client/read_status.h"
+#include "core/txn/client/transaction_listener.h"
 
 namespace graphdb::txn {
 namespace {
@@ -173,9 +175,12 @@ AsyncOr<ElementPage> TransactionView::ScanNodes(std::string label,
   v1::ShardRequest request;
   *request.mutable_read() = snapshot.NewRead();
   AskFor(asked, request.mutable_read());
+  const auto heard =
+      transaction_listener != nullptr ? std::make_unique<v1::ReadRequest>(request.read()) : nullptr;
   absl::StatusOr<v1::ShardResponse> answer = co_await client().Send(shard, std::move(request));
   GRAPHDB_CO_RETURN_IF_ERROR(ReadStatus(answer));
   if (answer->read().ranges_size() != 1) co_return absl::InternalError("no range in the answer");
+  if (heard != nullptr) transaction_listener->OnReceive(*heard, answer->read());
   v1::ReadRangeResult& result = *answer->mutable_read()->mutable_ranges(0);
   absl::StatusOr<ElementPage> page = NodesOf(*this, result, range, label);
   snapshot.cache().AddPage(asked, std::move(result));
@@ -183,6 +188,7 @@ AsyncOr<ElementPage> TransactionView::ScanNodes(std::string label,
 }
 
 Task<void> TransactionView::Discard() {
+  if (transaction_listener != nullptr) transaction_listener->OnDiscard(snapshot.ts());
   while (items() > limits().piece_keys) {
     EraseFirst(writes.entries_to_take());
     EraseFirst(reads.keys_to_take());

@@ -38,12 +38,14 @@ absl::Status WriteBuffer::Put(std::string key, std::optional<std::string> value,
 }
 
 void WriteBuffer::PutDerived(std::string key, Write write) {
+  GRAPHDB_CHECK_SIM(storage::IsUniqueKey(key) && !step_.has_value());
   bytes_ += key.size() + sizeof(uint64_t);
   write.number = ++last_write_;
   entries_.insert_or_assign(std::move(key), std::move(write));
 }
 
 void WriteBuffer::AppendDerived(std::string key, std::string value) {
+  GRAPHDB_CHECK_SIM(storage::IsUniqueKey(key) && !step_.has_value());
   bytes_ += key.size() + sizeof(uint64_t);
   entries_.emplace_hint(entries_.end(), std::move(key),
                         Write{std::move(value), false, ++last_write_});
@@ -71,6 +73,7 @@ void WriteBuffer::Report(absl::string_view key) {
 }
 
 Task<void> WriteBuffer::UndoStep(Pacer& pacer) {
+  GRAPHDB_CHECK(step_.has_value() && !sealed_) << "there is no savepoint";
   Step undone = *std::exchange(step_, std::nullopt);
   if (GRAPHDB_MUTANT("rule-T11.undoes-writes")) co_return;
   for (auto& [entry, before] : undone.replaced) {
@@ -84,6 +87,13 @@ Task<void> WriteBuffer::UndoStep(Pacer& pacer) {
   }
   last_write_ = undone.last_write_before;
   bytes_ = undone.bytes_before;
+  if (!CostlyChecksEnabled()) co_return;
+  size_t bytes = 0;
+  for (const auto& [key, write] : entries_) {
+    GRAPHDB_CHECK_LE(write.number, last_write_) << storage::DescribeKey(key) << " is not undone";
+    bytes += key.size() + SizeOf(write.value);
+  }
+  GRAPHDB_CHECK_EQ(bytes, bytes_) << "the buffer is not as it was at the savepoint";
 }
 
 }  // namespace graphdb::txn

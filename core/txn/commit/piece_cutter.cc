@@ -9,6 +9,8 @@ namespace graphdb::txn {
 
 bool AppendRange(const std::string& begin, const std::string& end, v1::TxnPart* part) {
   const int count = part->read_ranges_size();
+  GRAPHDB_CHECK_SIM(count == 0 || part->read_ranges(count - 1).begin() <= begin)
+      << "a range that is out of order would be lost";
   if (count > 0 && begin <= part->read_ranges(count - 1).end()) {
     std::string* const last = part->mutable_read_ranges(count - 1)->mutable_end();
     *last = std::max(*last, end);
@@ -65,6 +67,10 @@ void PieceCutter::Reserve(size_t bytes, Shard* shard) const {
 }
 
 void PieceCutter::Cut(Shard* shard) const {
+  const v1::TxnPart& piece = shard->out.part;
+  const size_t items = piece.writes_size() + piece.read_keys_size() + piece.read_ranges_size();
+  GRAPHDB_CHECK_SIM(items <= std::max<size_t>(piece_keys_, 1)) << "a piece has " << items;
+  GRAPHDB_CHECK_SIM(items <= shard->keys && (shard->keys <= 1 || shard->bytes <= piece_bytes_));
   shard->out.part.MergeFrom(common_);
   shard->out.pieces.push_back(shard->out.part.SerializeAsString());
   shard->out.part.Clear();

@@ -1,10 +1,12 @@
 #include "core/txn/leader/open_transactions.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -111,7 +113,12 @@ void OpenTransactions::CheckPrepared() {
 }
 
 void OpenTransactions::CheckHomes() {
+  const auto is_on_its_way = [this](uint64_t ask) { return drives_.contains(ask); };
   for (auto& [start_ts, open] : open_home_) {
+    GRAPHDB_CHECK_SIM(replica_.state().epoch.value() == 0 ||
+                      replica_.state().slots.Contains(open.home));
+    GRAPHDB_CHECK_SIM(std::ranges::all_of(open.asks, is_on_its_way))
+        << "the resolution of transaction " << start_ts << " waits for nothing";
     const bool waits = ++open.periods < PatienceWith(start_ts);
     if (waits && !GRAPHDB_BUGGIFY("txn.janitor_decides_early")) continue;
     const auto record = shard::GetRecord<v1::TxnRecord>(replica_.engine(), "transaction record",
@@ -132,6 +139,9 @@ void OpenTransactions::CheckHomes() {
 
 void OpenTransactions::DriveResolution(Timestamp start_ts, OpenHome* open,
                                        const v1::TxnRecord& record) {
+  GRAPHDB_CHECK(open->asks.empty()) << "transaction " << start_ts << " is being resolved already";
+  GRAPHDB_CHECK_SIM(IsDecided(record.state()) && record.txn().start_ts() == start_ts.value())
+      << "transaction " << start_ts << " is resolved without a decision";
   open->failed = false;
   for (const uint32_t number : record.participant_slots()) {
     const Slot slot(static_cast<uint16_t>(number));

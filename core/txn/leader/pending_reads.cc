@@ -270,6 +270,17 @@ void PendingReads::Release(const Watches::Released& released) {
 // Whoever asked has given up by now, or has asked again: what stayed would fill the queue for
 // as long as the home is silent.
 void PendingReads::RefuseBlocked() {
+  if (CostlyChecksEnabled()) {
+    size_t unconfirmed = 0;
+    for (const auto& [id, read] : reads_) {
+      unconfirmed += read.confirmed ? 0 : 1;
+      GRAPHDB_CHECK(!read.confirmed || read.index > replica_.applied() || !read.blockers.empty() ||
+                    proposals_.HasCommitUpTo(read.after_proposal))
+          << "read " << id << " waits for nothing";
+    }
+    GRAPHDB_CHECK_EQ(unconfirmed, read_rounds_.size() + read_checks_.size() + held_reads_.size());
+    GRAPHDB_CHECK(held_reads_.empty() || writes_.size() > 0) << "no commit holds the reads back";
+  }
   for (auto it = reads_.begin(); it != reads_.end();) {
     const uint64_t id = it->first;
     Read& read = it->second;
@@ -320,6 +331,7 @@ void PendingReads::ServeCopiedRead(uint64_t id) {
   const auto found = reads_.find(id);
   const Read read = std::move(found->second);
   reads_.erase(found);
+  GRAPHDB_CHECK(read.confirmed && read.index <= replica_.applied());
   if (BelowReadFloor(read)) return RefuseTooOld(id);
   if (replica_.state().import.unreadable()) {
     return outbox_.Reply(id, v1::SHARD_IMPORTING,
@@ -342,6 +354,12 @@ void PendingReads::ServeRead(uint64_t id, Read read) {
   GRAPHDB_CHECK_GE(read.ts, replica_.state().read_floor)
       << "what it would see may have been collected";
   GRAPHDB_CHECK_LE(read.ts, covered_.ts) << "another leader may have committed below it";
+  GRAPHDB_CHECK_LE(read.index, replica_.applied()) << "an earlier leader's commit may be missing";
+  GRAPHDB_CHECK_SIM(read.ts <= floor_.value()) << "a later commit may get a timestamp below it";
+  GRAPHDB_CHECK_SIM(proposals_.LastCommitThrough(read.ts) == 0 ||
+                    GRAPHDB_MUTANT("rule-T3.pipeline"))
+      << "a commit at or below " << read.ts << " is not applied yet";
+  GRAPHDB_CHECK_SIM(read.ts <= replica_.newest_issued()) << "the oracle has not issued it";
   const bool hides =
       replica_.state().import.copying() && !GRAPHDB_MUTANT("rule-M1.import-is-hidden");
   const Timestamp ts =

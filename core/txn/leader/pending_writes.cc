@@ -115,6 +115,7 @@ void PendingWrites::ContinueYielding() {
 void PendingWrites::Proceed(uint64_t id) {
   const auto write = writes_.find(id);
   GRAPHDB_CHECK(write != writes_.end()) << "write " << id;
+  GRAPHDB_CHECK(write->second.blockers.empty()) << "write " << id << " has to wait";
   if (Yields(id, write->second)) return;
   if (write->second.body.has_commit()) {
     wants_timestamp_.push_back(id);
@@ -141,6 +142,14 @@ bool PendingWrites::ProposeAtSpareTimestamp(uint64_t id) {
 
 // One ask for all that wait; those that come meanwhile go with the next.
 void PendingWrites::AskTimestamps() {
+  if (CostlyChecksEnabled()) {
+    const auto is_blocked = [](const auto& write) { return !write.second.blockers.empty(); };
+    const size_t blocked = std::ranges::count_if(writes_, is_blocked);
+    GRAPHDB_CHECK_EQ(writes_.size(),
+                     blocked + yielding_.size() + wants_timestamp_.size() + asked_timestamp_.size())
+        << "each write waits for exactly one thing";
+    GRAPHDB_CHECK_EQ(timestamp_ask_ == 0, asked_timestamp_.empty());
+  }
   if (!floor_.ready() && GRAPHDB_MUTANT("rule-T3.floor-after-election")) floor_.SetReady();
   if (!floor_.ready()) return;
   std::erase_if(wants_timestamp_, [this](uint64_t id) { return ProposeAtSpareTimestamp(id); });
@@ -177,6 +186,12 @@ void PendingWrites::TakeTimestamps(const shard_event::OracleReply& event) {
 }
 
 void PendingWrites::ProposeCommit(uint64_t id, Timestamp commit_ts) {
+  GRAPHDB_CHECK_SIM(commit_ts > floor_.value())
+      << "a read at " << floor_.value() << " may have missed a commit at " << commit_ts;
+  GRAPHDB_CHECK_SIM(proposals_.LastCommitThrough(commit_ts.Prev()) ==
+                    proposals_.LastCommitThrough(kMaxTimestamp))
+      << "an earlier entry commits at or above " << commit_ts;
+  GRAPHDB_CHECK(writes_.at(id).body.has_commit() && !yielding_.contains(id)) << "write " << id;
   v1::ShardCommand command;
   *command.mutable_commit() = std::move(*writes_[id].body.mutable_commit());
   command.mutable_commit()->set_commit_ts(commit_ts.value());

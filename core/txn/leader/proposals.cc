@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/shard/control_reply.h"
@@ -50,7 +51,10 @@ std::optional<Proposal> Proposals::Take(uint64_t number) {
 void Proposals::OnApplied(const shard::ApplyResult& result) {
   if (result.proposer_term != term_) return;
   const std::optional<Proposal> proposal = Take(result.proposal);
-  if (proposal.has_value()) ReplyApplied(*proposal, result);
+  if (!proposal.has_value()) return;
+  GRAPHDB_CHECK_SIM(!HasAnyUpTo(result.proposal) && !HasCommitUpTo(result.proposal))
+      << "proposal " << result.proposal << " is applied, but an earlier one is still awaited";
+  ReplyApplied(*proposal, result);
 }
 
 void Proposals::RefuseAll() {
@@ -131,6 +135,8 @@ void Proposals::ReplyControl(uint64_t id, const shard::ApplyResult& result) {
 // meets the decision.
 void Proposals::SettleFence(const Proposal& proposal, const shard::ApplyResult& result) {
   GRAPHDB_COVER("txn.fence_meets_pending");
+  GRAPHDB_CHECK_SIM(!result.pending.empty() && proposal.fence.session() != 0)
+      << "the fence would be proposed again without end";
   for (const v1::TxnId& txn : result.pending) {
     v1::ShardCommand command;
     *command.mutable_question()->mutable_txn() = txn;

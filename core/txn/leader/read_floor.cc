@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::txn {
@@ -29,6 +30,7 @@ void ReadFloor::ArmTimer() {
 
 bool ReadFloor::TakeAsk(uint64_t id) {
   if (ask_ == 0 || id != ask_) return false;
+  GRAPHDB_CHECK_SIM(!ready_) << "commits were allowed before the first floor was known";
   ask_ = 0;
   return true;
 }
@@ -54,6 +56,8 @@ std::optional<Timestamp> ReadFloor::TakeSpare(Timestamp start_ts) {
   const Timestamp next = std::max({floor_, spares_.after, start_ts}).Next();
   const bool beyond = next > spares_.through && !GRAPHDB_MUTANT("rule-T3.spares-end");
   if (beyond || spares_.through == Timestamp()) return std::nullopt;
+  GRAPHDB_CHECK_SIM(ready_ && spares_.after < next && next <= spares_.through)
+      << "timestamp " << next << " may belong to another transaction";
   spares_.after = next;
   return next;
 }

@@ -6,12 +6,34 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/txn/leader/changes.h"
 
 namespace graphdb::txn {
+namespace {
+
+// Invariants 1 and 2 of the class.
+template <typename Held>
+void CheckWaiters(const std::map<uint64_t, Held>& all, uint64_t ticks) {
+  if (!CostlyChecksEnabled()) return;
+  for (const auto& [priority, held] : all) {
+    if (!held.waiter.has_value()) continue;
+    GRAPHDB_CHECK_LT(ticks - held.waiter->since, Reservations::kWaitTicksMax) << priority;
+    const std::optional<Reservations::Obstacle>& obstacle = held.waiter->obstacle;
+    if (!obstacle.has_value()) continue;
+    GRAPHDB_CHECK(all.contains(obstacle->priority))
+        << priority << " waits for " << obstacle->priority << ", which has ended";
+    GRAPHDB_CHECK_EQ(obstacle->younger, obstacle->priority > priority);
+    const auto is_granted = [](const auto& part) { return part.second.granted; };
+    GRAPHDB_CHECK(obstacle->younger || std::ranges::none_of(held.parts, is_granted))
+        << priority << " keeps a grant while it waits for the older " << obstacle->priority;
+  }
+}
+
+}  // namespace
 
 absl::Status Reservations::Take(v1::Reserve* request) {
   const auto released = released_.find(request->priority());
@@ -53,6 +75,7 @@ void Reservations::Serve(uint64_t id, v1::Reserve request) {
   }
   held.waiter = Waiter{id, ticks_, Timestamp(request.since()), request.impatience()};
   LookAhead(priority, held);
+  CheckWaiters(held_, ticks_);
 }
 
 std::optional<Reservations::Obstacle> Reservations::Meets(uint64_t priority, const Held& held,
@@ -251,6 +274,7 @@ bool Reservations::OnTimer(uint64_t id) {
     GRAPHDB_COVER("txn.reservation_expired");
     Remove(priority);
   }
+  CheckWaiters(held_, ticks_);
   const bool has_entries = !held_.empty() || !released_.empty();
   if (has_entries && !GRAPHDB_MUTANT("rule-T10.timer-continues")) ArmTimer();
   return true;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/shard/records.h"
 #include "core/shard/validation.h"
@@ -24,6 +25,7 @@ void ResolutionSteps::Continue() {
     command.mutable_resolve()->set_start_ts(number);
     // The dropped pieces may be late copies of a transaction that has committed.
     const bool commits = record->pieces().outcome() == v1::TXN_COMMITTED;
+    GRAPHDB_CHECK_SIM(!commits || record->pieces().commit_ts() > number) << start_ts;
     command.mutable_resolve()->set_state(commits ? v1::TXN_COMMITTED : v1::TXN_RESOLVED);
     command.mutable_resolve()->set_commit_ts(record->pieces().commit_ts());
     steps_[start_ts] = proposals_.Propose(std::move(command), {});

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
@@ -109,6 +110,16 @@ void Retention::ProposeFloors() {
   if (!rises && more_to_drop_) return DropMore();
   if (!rises || proposals_.Contains(floors_proposal_)) return;
   GRAPHDB_COVER("txn.floors_raised");
+  const auto is_spared = [start](const auto& kept) { return start <= kept.first; };
+  GRAPHDB_CHECK_SIM(std::ranges::all_of(kept_until_, is_spared))
+      << "the floor " << start << " passes a transaction that is kept alive";
+  const auto has_age = [this](Timestamp ts, uint32_t periods) {
+    return ts == Timestamp() || clock_.AgeOf(ts) >= periods;
+  };
+  GRAPHDB_CHECK_SIM(has_age(start, life) && has_age(read, life) &&
+                    has_age(read, replica_.options().version_retention_periods) &&
+                    has_age(dedupe, replica_.options().dedupe_retention_periods))
+      << "a floor rises before its retention has passed";
   v1::ShardCommand command;
   command.mutable_raise_floors()->set_start_ts_floor(start.value());
   command.mutable_raise_floors()->set_dedupe_floor(dedupe.value());

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <iterator>
 
+#include "core/base/check.h"
+
 namespace graphdb::txn {
 namespace {
 
@@ -28,6 +30,11 @@ void RetentionClock::Tick(Timestamp newest_issued) {
   if (newest_issued <= newest()) return;
   samples_.push_back({period_, newest_issued});
   Thin(kClockResolution);
+  GRAPHDB_CHECK(newest() == newest_issued && samples_.back().period == period_);
+  const auto is_disorder = [](const Sample& a, const Sample& b) {
+    return a.period >= b.period || a.ts >= b.ts;
+  };
+  GRAPHDB_CHECK_SIM(std::ranges::adjacent_find(samples_, is_disorder) == samples_.end());
 }
 
 Timestamp RetentionClock::Ago(uint32_t periods) const {
@@ -53,6 +60,13 @@ v1::RetentionClock RetentionClock::Store() const {
     stored.add_periods(sample.period - before.period);
     stored.add_timestamps(sample.ts.value() - before.ts.value());
     before = sample;
+  }
+  if (CostlyChecksEnabled()) {
+    const RetentionClock loaded(stored);
+    GRAPHDB_CHECK_EQ(loaded.newest(), newest());
+    for (const Sample& sample : samples_) {
+      GRAPHDB_CHECK_LE(loaded.AgeOf(sample.ts), period_ - sample.period) << "it overstates an age";
+    }
   }
   return stored;
 }

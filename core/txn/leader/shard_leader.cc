@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/check.h"
+#include "core/txn/leader/leader_audit.h"
 #include "core/txn/leader/leadership.h"
 #include "core/txn/leader/local_replica.h"
 
@@ -13,7 +15,9 @@ namespace graphdb::txn {
 class ShardLeader::Impl {
  public:
   Impl(ShardLeaderOptions options, const env::KvEngine& engine, storage::AdjacencyCache& cache)
-      : replica(std::move(options), engine, cache) {}
+      : replica(std::move(options), engine, cache) {
+    if (CostlyChecksEnabled()) audit.emplace(replica.options());
+  }
 
   void On(shard_event::BecameLeader& event) {
     replica.searches()->Clear();
@@ -47,6 +51,7 @@ class ShardLeader::Impl {
 
   LocalReplica replica;
   std::optional<Leadership> leadership;
+  std::optional<LeaderAudit> audit;
   // The simulator's oracles may look only after the leadership has ended.
   Timestamp last_newest_read;
   uint64_t collected = 0;  // versions
@@ -58,9 +63,14 @@ ShardLeader::ShardLeader(ShardLeaderOptions options, const env::KvEngine& engine
 ShardLeader::~ShardLeader() = default;
 
 void ShardLeader::Step(ShardEvent event, std::vector<ShardEffect>* effects) {
+  const size_t earlier = effects->size();
+  if (impl_->audit.has_value()) impl_->audit->BeforeStep(event);
   impl_->replica.outbox().CollectIn(effects);
   std::visit([this](auto& e) { impl_->On(e); }, event);
   impl_->replica.outbox().CollectIn(nullptr);
+  if (!impl_->audit.has_value()) return;
+  impl_->audit->AfterStep(absl::MakeSpan(*effects).subspan(earlier),
+                          leading() ? impl_->leadership->queued() : 0);
 }
 
 void ShardLeader::OnBatch(const env::KvBatch& batch) {

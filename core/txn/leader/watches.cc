@@ -3,11 +3,32 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/shard/records.h"
 
 namespace graphdb::txn {
+namespace {
+
+// Whoever waits for a transaction is released by an event that is certain to come.
+template <typename Watch>
+void CheckWatches(const std::map<Timestamp, Watch>& watches,
+                  const std::map<uint64_t, Timestamp>& asks,
+                  const std::map<uint64_t, Timestamp>& timers) {
+  if (!CostlyChecksEnabled()) return;
+  for (const auto& [start_ts, watch] : watches) {
+    const auto is_own = [own = start_ts](const auto& entry) { return entry.second == own; };
+    GRAPHDB_CHECK_EQ(watch.txn.start_ts(), start_ts.value());
+    GRAPHDB_CHECK(watch.readers.empty() || watch.timer) << "nobody asks for " << start_ts;
+    GRAPHDB_CHECK(watch.writers.empty() || watch.asking || watch.in_pieces)
+        << "nobody releases the writers that wait for " << start_ts;
+    GRAPHDB_CHECK(!watch.asking || std::ranges::any_of(asks, is_own)) << start_ts;
+    GRAPHDB_CHECK(!watch.timer || std::ranges::any_of(timers, is_own)) << start_ts;
+  }
+}
+
+}  // namespace
 
 // Null where the transaction is not prepared here.
 Watches::Watch* Watches::WatchOn(Timestamp start_ts) {
@@ -28,6 +49,7 @@ bool Watches::AddReader(Timestamp start_ts, uint64_t id) {
   if (watch == nullptr) return false;
   watch->readers.insert(id);
   if (!watch->timer) ArmTimer(start_ts, watch);
+  CheckWatches(watches_, asks_, timers_);
   return true;
 }
 
@@ -37,6 +59,7 @@ bool Watches::AddWriter(Timestamp start_ts, uint64_t id) {
   if (watch == nullptr || (watch->resolving && !watch->in_pieces)) return false;
   watch->writers.insert(id);
   if (!watch->asking && !watch->resolving) Ask(start_ts, watch, v1::PEEK);
+  CheckWatches(watches_, asks_, timers_);
   return true;
 }
 
@@ -105,10 +128,14 @@ std::optional<Watches::Released> Watches::OnAnswer(uint64_t ask, bool ok,
   }
   if (!watch.in_pieces || !IsDecided(state)) released.writers.swap(watch.writers);
   DropIdleWatch(start_ts);
+  CheckWatches(watches_, asks_, timers_);
   return released;
 }
 
 void Watches::ProposeResolve(Timestamp start_ts, v1::TxnState state, Timestamp commit_ts) {
+  GRAPHDB_CHECK_SIM(IsDecided(state) && (state != v1::TXN_COMMITTED || commit_ts > start_ts))
+      << "transaction " << start_ts << " is resolved without a decision";
+  GRAPHDB_CHECK(!watches_.at(start_ts).resolving) << "a second Resolve for " << start_ts;
   watches_[start_ts].resolving = true;
   if (state == v1::TXN_COMMITTED) floor_.RaiseResolved(commit_ts);
   v1::ShardCommand command;
@@ -150,6 +177,7 @@ void Watches::OnTimer(uint64_t id) {
     Ask(start_ts, &watch, demand ? v1::ABORT : v1::QUESTION);
   }
   if (!watch.readers.empty()) ArmTimer(start_ts, &watch);
+  CheckWatches(watches_, asks_, timers_);
 }
 
 void Watches::DropIdleWatch(Timestamp start_ts) {
