@@ -21,6 +21,7 @@
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/mark_watch.h"
 #include "sim/oracles/quiet_engine.h"
+#include "sim/oracles/result_watch.h"
 
 namespace graphdb::sim {
 namespace {
@@ -72,7 +73,7 @@ MaybeViolation CheckNotReadyYet(const cluster::Node& node, const v1::MetaStateVi
 
 class DerivedState::Impl {
  public:
-  explicit Impl(World& world) : world_(world), nodes_(world.options().nodes) {
+  explicit Impl(World& world) : world_(world), nodes_(world.options().nodes), results_(world) {
     world.SetBatchListener(
         [this](NodeId node, ShardId group, LogIndex index, const env::KvBatch& batch) {
           OnBatch(node, group, index, batch);
@@ -125,6 +126,7 @@ class DerivedState::Impl {
   int64_t credit_ = kFirstCredit;        // in events
   int64_t events_since_audit_ = 0;
   std::pair<const image::GraphImage*, int64_t> last_image_;  // with versions_ when it was checked
+  ResultWatch results_;
   HoldWatch holds_;
   MarkWatch marks_;
   MaybeViolation violation_;  // the first one
@@ -151,6 +153,7 @@ void DerivedState::Impl::OnBatch(NodeId id, ShardId group, LogIndex index,
                                  const env::KvBatch& batch) {
   cluster::Node* const node = Running(id);
   if (node == nullptr) return;
+  results_.OnBatch(id, group, index, batch);
   Watched& watched = Watch(id, *node);
   LogIndex& applied = applied_[group];
   const bool is_first = index > applied;

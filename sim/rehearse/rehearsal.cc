@@ -7,6 +7,7 @@
 #include "core/graph/schema_rules.h"
 #include "core/migrate/transfer/comparison.h"
 #include "sim/env/mutants_on.h"
+#include "sim/oracles/result_watch.h"
 #include "sim/rehearse/changes.h"
 #include "sim/rehearse/faults.h"
 #include "sim/rehearse/history_check.h"
@@ -61,7 +62,12 @@ class Rehearsal {
     if (migrates && !(CheckDefinitions() && deployment_.CheckReplicas(Side::kSource))) return false;
     return deployment_.CheckReplicas(Side::kCluster) &&
            deployment_.Check(Side::kCluster, CheckHistory(site_, clients_)) &&
-           (!migrates || CheckTransactions(Side::kSource)) && CheckTransactions(Side::kCluster);
+           (!migrates || CheckTransactions(Side::kSource)) && CheckTransactions(Side::kCluster) &&
+           (!migrates || CheckReads(Side::kSource)) && CheckReads(Side::kCluster);
+  }
+
+  bool CheckReads(Side side) {
+    return deployment_.Check(side, ResultWatch::VerdictOn(deployment_.world(side)));
   }
 
   // The final oracles read all shards from one engine.

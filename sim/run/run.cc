@@ -10,6 +10,7 @@
 #include "sim/client/operator.h"
 #include "sim/client/users.h"
 #include "sim/env/mutants_on.h"
+#include "sim/oracles/result_watch.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/reshaper.h"
 #include "sim/procedures/live/live_migration.h"
@@ -71,8 +72,12 @@ class Run {
     if (!All(&Activity::Perform)) return false;
     deployment_.EndFaults();
     const auto locked = [this](Side side) { return CheckLoginIsRequired(deployment_, side); };
+    const auto read_rightly = [this](Side side) {
+      return deployment_.Check(side, ResultWatch::VerdictOn(deployment_.world(side)));
+    };
     return All(&Activity::Finish) && All(&Activity::Check) &&
-           absl::c_all_of(deployment_.sides(), locked) && All(&Activity::Conclude);
+           absl::c_all_of(deployment_.sides(), locked) && All(&Activity::Conclude) &&
+           absl::c_all_of(deployment_.sides(), read_rightly);
   }
 
   bool All(bool (Activity::*phase)()) {
