@@ -44,6 +44,8 @@ _STATE_ALLOWED = {
     "graphdb::(anonymous namespace)::g_costly_checks",
     "graphdb::mutant_listener",
     "graphdb::threshold_override",
+    "graphdb::txn::read_listener",
+    "graphdb::txn::transaction_listener",
     "std::__ioinit",
     "std::__n4861::coroutine_handle<std::__n4861::noop_coroutine_promise>::_S_fr",
 }
