@@ -184,6 +184,8 @@ class KeysWorkload final : public Workload {
                                      : "MATCH (n:#L) WHERE n.key IN [#A, #B] DETACH DELETE n",
                     paired, paired ^ 1);
       case kTouchKey:
+        // It prepares writes of nodes without their keys, which a lookup of the keys has to notice.
+        if (b % 2 == 0) return Fill("MATCH (n:#L) SET n.touched = #B", any, b);
         return Fill("MATCH (n:#L {key: #A}) SET n.touched = #B", any, b);
       case kMergeLink:
         return Fill(
