@@ -7,9 +7,6 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/conflict_text.h"
-#include "core/shard/imported_keys.h"
-#include "core/shard/index/build.h"
-#include "core/shard/index/derive.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/index/written_values.h"
@@ -53,77 +50,6 @@ storage::SlotSet SlotsOf(const v1::ShardStateRecord& state) {
         {Slot(static_cast<uint16_t>(range.first())), Slot(static_cast<uint16_t>(range.last()))});
   }
   return storage::SlotSet(std::move(ranges));
-}
-
-absl::Status Applier::Run(const v1::ShardCommand& command) {
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> state, reader_.Get(StateKey(shard_)));
-  if (state.has_value()) GRAPHDB_RETURN_IF_ERROR(ParseRecord("shard state", *state, &state_));
-  slots_ = SlotsOf(state_);
-  if (command.has_adopt()) return Adopt(command.adopt());
-  if (command.epoch() != state_.epoch() && !GRAPHDB_MUTANT("rule-O1.stale-epoch")) {
-    GRAPHDB_COVER("shard.stale_epoch_refused");
-    result_->stale_epoch = true;
-    return absl::OkStatus();
-  }
-  CountInTestFormat();
-  if (command.has_control()) batch_->AllowRollBack();
-  GRAPHDB_RETURN_IF_ERROR(RunBody(command));
-  GRAPHDB_ASSIGN_OR_RETURN(const bool recorded, recorder_.Finish());
-  if (recorded) PutState();
-  GRAPHDB_RETURN_IF_ERROR(QueueGarbage(command.body_case()));
-  GRAPHDB_RETURN_IF_ERROR(UpdateIndexes(command.body_case()));
-  LowerHeads();
-  return absl::OkStatus();
-}
-
-absl::Status Applier::UpdateIndexes(v1::ShardCommand::BodyCase kind) {
-  using Body = v1::ShardCommand;
-  GRAPHDB_RETURN_IF_ERROR(DropFilterIntents(reader_, shard_, result_->resolved, batch_));
-  if (!state_.has_indexes()) return absl::OkStatus();
-  Origin origin = Origin::kClient;
-  if (kind == Body::kControl) {
-    const bool keeps_counts =
-        CountsStream(state_) || (state_.indexes().counted() && ExtendsCopy(state_, *batch_));
-    origin = keeps_counts ? Origin::kDelta : Origin::kCopy;
-  }
-  if (kind == Body::kCollect) origin = Origin::kCollector;
-  const DeriveContext context{reader_, nodes_, shard_, origin, additions_, HasKeysVersion()};
-  GRAPHDB_ASSIGN_OR_RETURN(const bool changed, Derive(context, state_.mutable_indexes(), batch_));
-  if (CloseOutdatedPart(*batch_, state_.mutable_indexes()) || changed) PutState();
-  return absl::OkStatus();
-}
-
-absl::Status Applier::RunBody(const v1::ShardCommand& command) {
-  using Body = v1::ShardCommand;
-  switch (command.body_case()) {
-    case Body::kCommit:
-      return Commit(command.commit());
-    case Body::kPrepare:
-      return Prepare(command.prepare());
-    case Body::kDecide:
-      return Decide(command.decide());
-    case Body::kResolve:
-      return Resolve(command.resolve());
-    case Body::kQuestion:
-      return Question(command.question());
-    case Body::kFence:
-      return Fence(command.fence());
-    case Body::kFinish:
-      return Finish(command.finish());
-    case Body::kRaiseFloors:
-      return RaiseFloors(command.raise_floors());
-    case Body::kCollect:
-      return Collect(command.collect());
-    case Body::kClusterVersion:
-      return SetVersion(command.cluster_version());
-    case Body::kControl:
-      return Control(command.control());
-    case Body::kAdopt:
-    case Body::kImport:  // no release has proposed it
-    case Body::BODY_NOT_SET:
-      break;
-  }
-  return absl::UnimplementedError("shard command of a kind this version does not know");
 }
 
 void Applier::PutWrite(absl::string_view key, Timestamp ts, bool tombstone,

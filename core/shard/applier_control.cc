@@ -1,9 +1,11 @@
 // The part of Applier that cluster version 2 adds: ShardControl entries, and the effects of holds
 // and fences on client writes.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
@@ -18,8 +20,191 @@
 #include "core/shard/run_target.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
+#include "core/storage/packed_versions.h"
 
 namespace graphdb::shard {
+namespace {
+
+// The postconditions of a control entry. They are costly checks, and hold for any commands. The
+// mutants that they name are left to the oracles whose tests plant them.
+struct ControlCheck {
+  void Run(const v1::ShardControl& control, bool accepted) const;
+  void CheckImportStep(const v1::SetImportStep& step) const;
+  void CheckRole(const v1::SetLiveRole& set) const;
+  void CheckCopy(const v1::ApplyCopy& copy) const;
+  void CheckRun(const v1::IngestRun& run) const;
+  // The batch stores exactly the versions in `expected`.
+  void CheckVersions(const env::KvBatch& expected) const;
+
+  const v1::ShardStateRecord& was;
+  const v1::ShardStateRecord& is;
+  const env::KvBatch& batch;
+};
+
+void AddIfAbove(uint64_t above, const storage::VersionView& version, env::KvBatch* batch) {
+  if (version.ts.value() <= above) return;
+  if (version.tombstone) return storage::PutTombstone(batch, version.key, version.ts);
+  storage::PutVersion(batch, version.key, version.ts, version.value);
+}
+
+void ControlCheck::Run(const v1::ShardControl& control, bool accepted) const {
+  const auto same = [](const auto& a, const auto& b) {
+    return a.SerializeAsString() == b.SerializeAsString();
+  };
+  const bool follows = is.live().role().mode() == v1::LIVE_FOLLOWER;
+  GRAPHDB_CHECK((accepted && control.has_live_role()) || same(was.live().role(), is.live().role()));
+  GRAPHDB_CHECK((accepted && control.has_write_fence()) ||
+                same(was.write_fence(), is.write_fence()));
+  GRAPHDB_CHECK(!ReceivesCopies(is) || is.indexes().scan_marks().empty());
+  GRAPHDB_CHECK(!follows || is.import().copying() || is.indexes().key_generations().empty());
+  GRAPHDB_CHECK(!is.has_runs() || is.import().step() == v1::IMPORT_COPY ||
+                (follows && is.live().through() == 0));
+  if (!accepted) {
+    GRAPHDB_CHECK(same(was.live(), is.live()) && same(was.import(), is.import()));
+    return CheckVersions({});
+  }
+  GRAPHDB_CHECK_GE(is.closed(), std::max(control.close(), control.close_stream().close()));
+  GRAPHDB_CHECK_GE(is.changes().clock_ms(), control.advance_hold_clock());
+  GRAPHDB_CHECK_GE(is.indexes().schema_revision(), control.schema().revision());
+  if (control.has_write_fence()) {
+    const v1::WriteFence& fence = is.write_fence();
+    GRAPHDB_CHECK(fence.epoch() == control.write_fence().epoch() &&
+                  fence.enabled() == control.write_fence().enabled());
+    GRAPHDB_CHECK(fence.enabled() || fence.timestamp() == 0);
+  }
+  if (control.has_import_step()) CheckImportStep(control.import_step());
+  if (control.has_live_role()) CheckRole(control.live_role());
+  if (control.has_apply_copy()) CheckCopy(control.apply_copy());
+  if (control.has_ingest_run()) CheckRun(control.ingest_run());
+  if (!control.has_import_versions()) return;
+  GRAPHDB_CHECK(is.import().copying() && is.import().token() == control.import_versions().token());
+  env::KvBatch expected;
+  for (const v1::ImportedVersion& one : control.import_versions().versions()) {
+    AddIfAbove(is.import().visible_through(),
+               {one.key(), Timestamp(one.commit_ts()), one.tombstone(), one.value()}, &expected);
+  }
+  CheckVersions(expected);
+}
+
+void ControlCheck::CheckVersions(const env::KvBatch& expected) const {
+  const auto versions = [](const env::KvBatch& of) {
+    std::map<absl::string_view, absl::string_view> found;
+    for (const env::KvBatch::Op& op : of.ops()) {
+      const storage::Tag tag = storage::TagOfKey(op.key);
+      if (tag == storage::Tag::kNode || tag == storage::Tag::kEdge ||
+          tag == storage::Tag::kRelationship || tag == storage::Tag::kUniqueKey) {
+        found[op.key] = op.value;
+      }
+    }
+    return found;
+  };
+  GRAPHDB_CHECK(versions(batch) == versions(expected) ||
+                GRAPHDB_MUTANT("rule-M1.stores-tombstones") ||
+                GRAPHDB_MUTANT("rule-M1.ignores-applied"));
+}
+
+// Rule M1.
+void ControlCheck::CheckImportStep(const v1::SetImportStep& step) const {
+  const v1::ShardImport& import = is.import();
+  GRAPHDB_CHECK(import.token() == step.token() && import.step() >= step.step());
+  if (import.token() == was.import().token()) {
+    GRAPHDB_CHECK_GE(import.step(), was.import().step());
+    if (import.step() == was.import().step()) return;
+  }
+  const bool begins = import.step() == v1::IMPORT_COPY;
+  const bool ends = import.step() == v1::IMPORT_END;
+  GRAPHDB_CHECK_EQ(import.copying(), begins || (was.import().copying() && !ends));
+  GRAPHDB_CHECK_EQ(import.visible_through(), begins ? step.visible_through()
+                                             : ends ? 0
+                                                    : was.import().visible_through());
+  GRAPHDB_CHECK(!import.yields() || (step.yields() && !ends));
+  GRAPHDB_CHECK(!begins || import.unreadable() == step.unreadable());
+  const bool replaces_graph = ends ? was.import().copying() : begins && step.clear();
+  if (!replaces_graph) return;
+  GRAPHDB_CHECK(ends ? !import.unreadable() : !is.written());
+  GRAPHDB_CHECK(is.changes().next_expiry_ms() == 0 && !is.changes().logging());
+  GRAPHDB_CHECK(std::min(is.start_ts_floor(), is.read_floor()) >= step.floor() ||
+                GRAPHDB_MUTANT("rule-M1.import-ends-readers"));
+}
+
+// Rules M3 and M4.
+void ControlCheck::CheckRole(const v1::SetLiveRole& set) const {
+  const v1::LiveRole& before = was.live().role();
+  const v1::LiveShard& live = is.live();
+  const v1::LiveRole& role = live.role();
+  GRAPHDB_CHECK(role.epoch() == set.role().epoch() &&
+                role.migration_id() == set.role().migration_id());
+  if (role.epoch() == before.epoch()) return;
+  GRAPHDB_CHECK(role.epoch() > before.epoch() || GRAPHDB_MUTANT("rule-M3.epoch"));
+  GRAPHDB_CHECK(role.abandoned() || !before.abandoned() ||
+                role.migration_id() != before.migration_id());
+  if (ServesClients(was) && role.mode() == v1::LIVE_FENCED) {
+    GRAPHDB_CHECK_EQ(live.serves_to(), is.closed());
+  }
+  if (before.mode() == v1::LIVE_FOLLOWER && ServesClients(is)) {
+    GRAPHDB_CHECK_GE(live.serves_from(), set.serves_from());
+  }
+  if (role.stream() == before.stream()) return;
+  const bool keeps_digest = role.stream() != 0 && set.base() != 0;
+  GRAPHDB_CHECK(live.digest().SerializeAsString() ==
+                (keeps_digest ? was.live().digest().SerializeAsString() : ""));
+  const bool follows = role.stream() != 0 && role.mode() == v1::LIVE_FOLLOWER;
+  GRAPHDB_CHECK_EQ(is.import().unreadable(), follows && set.base() == 0);
+  if (follows) {
+    GRAPHDB_CHECK(live.through() == set.base() && is.read_floor() <= set.base() && is.written());
+    GRAPHDB_CHECK(live.collect_below() == 0 && live.highest_stored() == 0 &&
+                  !live.stored_earlier());
+    GRAPHDB_CHECK(set.base() != 0 || (live.serves_to() == 0 && is.changes().versions_from() == 0));
+  } else if (role.stream() != 0 && set.inherit_hold().empty()) {
+    GRAPHDB_CHECK(is.changes().logging() || GRAPHDB_MUTANT("rule-M4.hold-with-role"));
+    GRAPHDB_CHECK(set.base() != 0 || is.changes().versions_from() != 0);
+  }
+}
+
+void ControlCheck::CheckCopy(const v1::ApplyCopy& copy) const {
+  const v1::LiveShard& live = is.live();
+  GRAPHDB_CHECK(live.role().mode() == v1::LIVE_FOLLOWER && !live.role().abandoned() &&
+                live.role().stream() == copy.stream());
+  GRAPHDB_CHECK_EQ(live.through(), std::max(was.live().through(), copy.through()));
+  GRAPHDB_CHECK_GE(live.id_bound(), copy.id_bound());
+  GRAPHDB_CHECK_LE(live.collect_below(),
+                   std::max(was.live().collect_below(), copy.collect_below()));
+  if (was.live().through() == 0 && live.through() != 0) {
+    GRAPHDB_CHECK(is.read_floor() >= live.through() && !is.import().unreadable());
+  }
+  env::KvBatch expected;
+  const absl::Status visited =
+      storage::ForEachVersion(copy.versions(), [&](const storage::VersionView& version) {
+        AddIfAbove(live.through(), version, &expected);
+        GRAPHDB_CHECK(version.ts.value() <= std::max(live.through(), live.highest_stored()) ||
+                      !FeaturesOf(is).integrity);
+        GRAPHDB_CHECK(live.through() != 0 || live.digest().complete() ||
+                      version.key < live.digest().cursor());
+        return absl::OkStatus();
+      });
+  GRAPHDB_CHECK_OK(visited);
+  CheckVersions(expected);
+}
+
+// Rule L8.
+void ControlCheck::CheckRun(const v1::IngestRun& run) const {
+  GRAPHDB_CHECK_EQ(is.runs().last(), run.run());
+  if (was.runs().last() == run.run()) return;
+  GRAPHDB_CHECK(is.indexes().key_generations().empty() && is.indexes().count_cursor().empty());
+  GRAPHDB_CHECK(!run.summary().unique_keys() ||
+                is.collection().walk() != v1::CollectionState::NONE);
+  if (run.owner().stream() == 0) return;
+  const v1::ShardDigest& added = run.summary().digest();
+  const v1::ShardDigest& digest = is.live().digest();
+  GRAPHDB_CHECK_GE(is.live().highest_stored(), run.summary().highest());
+  GRAPHDB_CHECK_EQ(digest.nodes(), was.live().digest().nodes() + added.nodes());
+  GRAPHDB_CHECK_EQ(digest.complete(), was.live().digest().complete());
+  GRAPHDB_CHECK(digest.complete() ||
+                digest.cursor() == std::max(was.live().digest().cursor(), added.cursor()));
+}
+
+}  // namespace
 
 absl::Status Applier::Control(const v1::ShardControl& control) {
   const bool only_reports = control.action_case() == v1::ShardControl::ACTION_NOT_SET;
@@ -28,6 +213,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   if (only_reports) return absl::OkStatus();
   const auto key_sets = state_.indexes().key_generations();
   const bool imported = state_.import().copying();
+  const auto before = CostlyChecksEnabled() ? std::optional(state_) : std::nullopt;
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
   RunTarget(shard_, reader_, &state_, batch_).DropIfCopyHasEnded();
   // Copied versions arrive without their unique keys (rules X7 and X12).
@@ -44,6 +230,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
   if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteObsoleteKeys();
   result_->control_refused = !accepted;
+  if (before.has_value()) ControlCheck{*before, state_, *batch_}.Run(control, accepted);
   PutState();
   return absl::OkStatus();
 }

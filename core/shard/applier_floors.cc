@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/strip.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
@@ -15,11 +17,25 @@
 #include "core/shard/index/build.h"
 #include "core/shard/index/follow.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/intents.h"
 #include "core/shard/live_side.h"
 #include "core/shard/session_marks.h"
 #include "core/storage/element_keys.h"
 
 namespace graphdb::shard {
+namespace {
+
+bool IsSummaryOf(const std::vector<v1::PreparedRecord>& records, v1::PreparedSummary summary) {
+  std::vector<uint64_t> in_pieces;
+  for (const v1::PreparedRecord& record : records) {
+    CountHolders(KindsOf(record), -1, &summary);
+    if (record.has_pieces()) in_pieces.push_back(record.txn().start_ts());
+  }
+  return absl::c_count(summary.holders(), 0u) == summary.holders_size() &&
+         absl::c_equal(in_pieces, summary.in_pieces());
+}
+
+}  // namespace
 
 void Applier::PutState() {
   batch_->Put(StateKey(shard_), EncodeRecord(state_));
@@ -87,14 +103,17 @@ absl::Status Applier::Adopt(const v1::Adopt& adopt) {
 // The start of the oldest transaction that is undecided or unresolved here.
 absl::StatusOr<Timestamp> Applier::OldestOpen() const {
   Timestamp oldest = kMaxTimestamp;
+  std::vector<v1::PreparedRecord> all;  // only with costly checks
   const storage::KeyRange prepared = PreparedRange(shard_);
   std::unique_ptr<env::KvIterator> it = reader_.Iterate(prepared.begin, prepared.end);
   for (; it->Valid(); it->Next()) {
     GRAPHDB_ASSIGN_OR_RETURN(const auto record,
                              DecodeRecord<v1::PreparedRecord>("prepared", it->value()));
     oldest = std::min(oldest, Timestamp(record.txn().start_ts()));
+    if (CostlyChecksEnabled()) all.push_back(record);
   }
   GRAPHDB_RETURN_IF_ERROR(it->status());
+  GRAPHDB_CHECK_SIM(!state_.has_prepared() || IsSummaryOf(all, state_.prepared()));
   for (const storage::SlotRange& span : slots_.ranges()) {
     const storage::KeyRange records = storage::SlotKeyRange(storage::Tag::kTxnRecord, span);
     it = reader_.Iterate(records.begin, records.end);

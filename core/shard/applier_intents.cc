@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -191,6 +192,7 @@ absl::Status Applier::DropPiece(std::optional<Timestamp> commit_ts, v1::Prepared
   }
   commit_ts.reset();
   if (progress->outcome() == v1::TXN_COMMITTED) commit_ts = Timestamp(progress->commit_ts());
+  GRAPHDB_CHECK_SIM(progress->resolved() < progress->applied());
   progress->set_resolved(progress->resolved() + 1);
   const std::string key = PieceKey(shard_, start_ts, progress->applied() - progress->resolved());
   GRAPHDB_ASSIGN_OR_RETURN(const auto piece, GetRecord<v1::PreparedRecord>(reader_, "piece", key));

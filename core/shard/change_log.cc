@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/shard/records.h"
@@ -62,6 +63,7 @@ absl::StatusOr<v1::ChangeRecord> ReadChange(ShardId shard, const env::KvReader& 
       std::optional<v1::ChangeRecord> record,
       GetRecord<v1::ChangeRecord>(reader, "change record", ChangeKey(shard, number)));
   if (!record.has_value()) return NotStored(number);
+  GRAPHDB_CHECK_SIM(record->number() == number);
   return *std::move(record);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/change_log.h"
@@ -57,6 +58,7 @@ absl::StatusOr<std::string> ChangeRecorder::ValueBefore(
 }
 
 absl::Status ChangeRecorder::Log(const storage::VersionView& version) {
+  GRAPHDB_CHECK_SIM(record_.writes().empty() || record_.commit_ts() == version.ts.value());
   record_.set_commit_ts(version.ts.value());
   v1::TxnWrite* const write = record_.add_writes();
   write->set_key(std::string(version.key));
@@ -125,6 +127,7 @@ void ChangeRecorder::EndRecord() {
 
 absl::StatusOr<bool> ChangeRecorder::Finish() {
   EndRecord();
+  GRAPHDB_CHECK(record_.writes().empty() && !record_.has_retry());
   if (!charged_) return false;
   v1::ChangeLogState* const log = state_->mutable_changes();
   if (log->bytes_limit() != 0 && log->bytes() > log->bytes_limit()) {

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -63,6 +64,7 @@ void CountHolders(uint32_t kinds, int step, v1::PreparedSummary* summary) {
   summary->mutable_holders()->Resize(std::max(size, summary->holders_size()), 0);
   for (int kind = 0; kind < kIntentKinds; ++kind) {
     if ((kinds & BitOf(static_cast<IntentKind>(kind))) == 0) continue;
+    GRAPHDB_CHECK_SIM(step >= 0 || summary->holders(kind) > 0) << kind;
     summary->set_holders(kind, summary->holders(kind) + static_cast<uint32_t>(step));
   }
 }

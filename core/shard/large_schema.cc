@@ -149,6 +149,9 @@ void MergeDifference(const v1::PutSchema& change, v1::Schema* whole) {
     }
     all[at] = index;
   }
+  GRAPHDB_CHECK_SIM(absl::c_adjacent_find(all, [](const auto& a, const auto& b) {
+                      return a.definition().name() >= b.definition().name();
+                    }) == all.end());
 }
 
 void StoreDifference(ShardId group, const v1::PutSchema& change, env::KvBatch* batch) {

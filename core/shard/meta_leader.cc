@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
+
 namespace graphdb::shard {
 namespace {
 
@@ -38,6 +40,10 @@ v1::MetaCommand CommandOf(const v1::MetaRequest& request) {
 
 void MetaLeader::Step(const MetaEvent& event, std::vector<MetaEffect>* effects) {
   std::visit([&](const auto& e) { On(e, effects); }, event);
+  GRAPHDB_CHECK_SIM(leading_ == oracle_.leading() && oracle_rounds_.size() <= 1);
+  GRAPHDB_CHECK_SIM(leading_ || (proposals_.empty() && oracle_rounds_.empty() &&
+                                 state_rounds_.empty() && state_reads_.empty()));
+  GRAPHDB_CHECK_SIM(state_reads_.empty() || state_reads_.begin()->first > applied_);
 }
 
 void MetaLeader::On(const meta_event::BecameLeader& event, Effects* effects) {

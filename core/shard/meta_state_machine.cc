@@ -1,10 +1,14 @@
 #include "core/shard/meta_state_machine.h"
 
 #include <algorithm>
+#include <functional>
+#include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/large_schema.h"
@@ -231,6 +235,68 @@ absl::Status ApplyBody(const v1::MetaCommand& command, const env::KvReader& engi
   return absl::UnimplementedError("meta command of a kind this version does not know");
 }
 
+std::vector<uint64_t> RisingMetaFieldsOf(const v1::MetaStateView& state) {
+  const v1::PastState& past = state.past();
+  return {state.oracle_bound(),     state.id_bound(),
+          state.id_floor(),         state.cluster_version(),
+          state.key_epoch(),        state.key_enforced(),
+          state.formed(),           state.schema().revision(),
+          state.users().revision(), state.copy().revision(),
+          state.live().revision(),  state.backup().revision(),
+          state.feed().revision(),  state.topology().revision(),
+          past.clock_ms(),          past.first_block(),
+          past.kept_block(),        past.next_block(),
+          past.last_timestamp(),    past.kept_from(),
+          past.first_catalog(),     past.next_catalog()};
+}
+
+// Rules B4 and B5.
+void CheckPastChange(const v1::MetaCommand& command, const v1::MetaStateView& was,
+                     const v1::MetaStateView& is) {
+  const v1::PastState& past = is.past();
+  GRAPHDB_CHECK_LE(past.first_block(), past.kept_block());
+  GRAPHDB_CHECK(past.kept_block() < past.next_block() || past.next_block() == 0);
+  GRAPHDB_CHECK_LE(past.kept_from(), past.last_timestamp());
+  GRAPHDB_CHECK_EQ(past.next_block() > was.past().next_block(),
+                   past.last_timestamp() > was.past().last_timestamp());
+  GRAPHDB_CHECK_EQ(past.first_catalog() < past.next_catalog(), is.backup().running());
+  const bool changes_catalog =
+      (command.has_put_schema() && is.schema().revision() != was.schema().revision()) ||
+      (command.has_put_users() && is.users().revision() != was.users().revision());
+  const bool adds_version = is.backup().running() && (changes_catalog || !was.backup().running());
+  GRAPHDB_CHECK_EQ(past.next_catalog() - was.past().next_catalog(), adds_version ? 1u : 0u);
+  GRAPHDB_CHECK(!adds_version || !is.schema().partial());
+}
+
+// The postconditions of an entry of a founded cluster. They hold for any commands.
+void CheckMetaChange(const v1::MetaCommand& command, const MetaApplyResult& result,
+                     const v1::MetaStateView& was, const v1::MetaStateView& is) {
+  GRAPHDB_CHECK(absl::c_equal(RisingMetaFieldsOf(was), RisingMetaFieldsOf(is), std::less_equal<>()))
+      << "by a command of kind " << command.body_case();
+  GRAPHDB_CHECK(is.cluster_id() == was.cluster_id() && is.num_shards() == was.num_shards());
+  GRAPHDB_CHECK_GE(is.oracle_bound(), command.raise_bounds().oracle_bound());
+  GRAPHDB_CHECK_LE(is.id_floor(), is.id_bound());
+  if (command.has_allocate_ids() && !result.refused) {
+    GRAPHDB_CHECK_GT(result.first_id, was.id_bound());
+    GRAPHDB_CHECK_LE(result.first_id + result.count - 1, is.id_bound());
+  }
+  GRAPHDB_CHECK(is.cluster_key() == was.cluster_key() || was.cluster_key().empty() ||
+                (is.cluster_key() == was.next_key() && is.next_key().empty()));
+  std::set<uint32_t> nodes;
+  for (const v1::MetaMember& member : is.members()) {
+    GRAPHDB_CHECK(nodes.insert(member.node()).second) << member.node();
+    if (!HasTopology(is)) continue;
+    const int node = static_cast<int>(member.node());
+    GRAPHDB_CHECK(node < is.topology().members_size() &&
+                  !IsRetired(is.topology().members(node), StoreId(member.store_id())));
+  }
+  CheckPastChange(command, was, is);
+  if (!is.schema().has_large() || is.schema().partial()) return;
+  const v1::LargeSchema recount = SummaryOf(is.schema());
+  GRAPHDB_CHECK_EQ(is.schema().large().count(), recount.count());
+  GRAPHDB_CHECK_EQ(is.schema().large().bytes(), recount.bytes());
+}
+
 std::string StateKeyOfMeta() { return StateKey(kMetaGroup); }
 
 void StoreMetaState(v1::MetaStateView* state, env::KvBatch* batch) {
@@ -276,7 +342,11 @@ absl::StatusOr<MetaApplyResult> MetaStateMachine::Apply(Term term, LogIndex inde
   result.proposal = parsed.proposal();
   result.kind = parsed.body_case();
   GRAPHDB_ASSIGN_OR_RETURN(v1::MetaStateView state, LoadBrief(engine));
+  const bool checks = CostlyChecksEnabled() && !state.cluster_id().empty();
+  const auto before = checks ? std::optional(state) : std::nullopt;
   GRAPHDB_RETURN_IF_ERROR(ApplyBody(parsed, engine, &state, batch, &result));
+  if (before.has_value()) CheckMetaChange(parsed, result, *before, state);
+  GRAPHDB_CHECK_SIM(!result.refused || batch->empty());
   if (!result.refused) StoreMetaState(&state, batch);
   result.oracle_bound = Timestamp(state.oracle_bound());
   return result;

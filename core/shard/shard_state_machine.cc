@@ -1,50 +1,10 @@
 #include "core/shard/shard_state_machine.h"
 
-#include <google/protobuf/arena.h>
-
-#include <cstddef>
-
-#include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
 #include "core/shard/index/build.h"
 
 namespace graphdb::shard {
-namespace {
-
-constexpr size_t kArenaBlockBytes = 2048;
-
-}  // namespace
-
-absl::StatusOr<ApplyResult> ShardStateMachine::Apply(Term term, LogIndex index,
-                                                     absl::string_view command,
-                                                     const env::KvReader& engine,
-                                                     env::KvBatch* batch,
-                                                     storage::NodeCache* nodes) const {
-  // An arena saves an allocation for each key of a large commit.
-  alignas(std::max_align_t) char first_block[kArenaBlockBytes];
-  google::protobuf::Arena arena(first_block, sizeof(first_block));
-  v1::ShardCommand& parsed = *google::protobuf::Arena::CreateMessage<v1::ShardCommand>(&arena);
-  if (!parsed.ParseFromArray(command.data(), static_cast<int>(command.size()))) {
-    return absl::DataLossError(absl::StrCat("shard ", shard_.value(), ": malformed entry ",
-                                            index.value(), " of term ", term.value()));
-  }
-  if (parsed.version() != kShardCommandVersion) {
-    return absl::UnimplementedError(absl::StrCat("shard ", shard_.value(), ": entry ",
-                                                 index.value(), " has version ", parsed.version()));
-  }
-  if (parsed.has_cluster_version()) {
-    GRAPHDB_RETURN_IF_ERROR(CheckClusterVersion(absl::StrCat("shard ", shard_.value()),
-                                                parsed.cluster_version().version(), newest_));
-  }
-  ApplyResult result;
-  result.proposer_term = Term(parsed.proposer_term());
-  result.proposal = parsed.proposal();
-  result.kind = parsed.body_case();
-  Applier applier(shard_, pages_, newest_, engine, nodes, batch, &result);
-  GRAPHDB_RETURN_IF_ERROR(applier.Run(parsed));
-  return result;
-}
 
 absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader& engine) {
   GRAPHDB_ASSIGN_OR_RETURN(const auto record,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
@@ -48,6 +49,23 @@ absl::StatusOr<storage::PackedPage> ScanRange(const env::KvReader& reader, const
   return storage::Pack(std::move(page));
 }
 
+// A page has ascending keys of its range, up to where the next one begins, as they are at `ts`.
+bool IsPageOf(const storage::KeyRange& range, Timestamp ts, const storage::PackedPage& page) {
+  const std::string& end = page.next.has_value() ? *page.next : range.end;
+  bool sound = range.begin <= end && end <= range.end;
+  absl::string_view last;
+  size_t entries = 0;
+  const absl::Status visited =
+      storage::ForEachVersion(page.packed, [&](const storage::VersionView& version) {
+        sound = sound && version.key > last && version.key >= range.begin && version.key < end &&
+                version.ts <= ts && !version.tombstone;
+        last = version.key;
+        ++entries;
+        return absl::OkStatus();
+      });
+  return visited.ok() && sound && entries == page.entries;
+}
+
 void SetEntry(const storage::VersionView& version, v1::ReadEntry* entry) {
   entry->set_key(version.key.data(), version.key.size());
   entry->set_value(version.value.data(), version.value.size());
@@ -72,6 +90,7 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
     GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* version,
                              (is_node ? nodes : others).At(key, at));
     if (IsVoid(read, key)) version = &blank;
+    GRAPHDB_CHECK_SIM(version->ts <= at || version == &blank);
     out->set_keys_read(out->keys_read() + 1);
     if (version->tombstone) continue;
     bytes += key.size() + version->value.size();
@@ -163,6 +182,7 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
     scan.entries_max = EntriesMax(read.limits[i], options);
     scan.bytes_max = options.bytes_max - bytes;
     GRAPHDB_ASSIGN_OR_RETURN(storage::PackedPage page, ScanRange(reader, read, i, scan, options));
+    GRAPHDB_CHECK_SIM(IsPageOf(read.ranges[i], ts, page));
     bytes += page.packed.size();
     if (page.next.has_value()) result->set_resume(*std::move(page.next));
     if (read.packed) {

@@ -11,7 +11,28 @@
 namespace graphdb::shard {
 
 void TimestampOracle::Step(const OracleEvent& event, std::vector<OracleEffect>* effects) {
+  const auto queued = [this] { return waiting_.size() + in_round_.size() + confirmed_.size(); };
+  size_t unanswered = queued() + (std::holds_alternative<oracle_event::Request>(event) ? 1 : 0);
+  uint64_t unissued = next_;
+  const size_t earlier = effects->size();
   std::visit([&](const auto& e) { On(e, effects); }, event);
+  if (!CostlyChecksEnabled()) return;
+  for (size_t i = earlier; i < effects->size(); ++i) {
+    if (std::holds_alternative<oracle_effect::Refuse>((*effects)[i])) --unanswered;
+    const auto* const release = std::get_if<oracle_effect::Release>(&(*effects)[i]);
+    if (release == nullptr) continue;
+    --unanswered;
+    GRAPHDB_CHECK(leading_ && release->first.value() >= unissued);
+    GRAPHDB_CHECK_LE(release->election_mark, release->first);
+    unissued = release->first.value() + release->count;
+    GRAPHDB_CHECK_LE(unissued, next_);
+  }
+  // No request is lost, and each one waits for something that is under way.
+  GRAPHDB_CHECK_EQ(queued(), unanswered);
+  GRAPHDB_CHECK(leading_ || unanswered == 0);
+  GRAPHDB_CHECK_EQ(round_ == 0, in_round_.empty());
+  GRAPHDB_CHECK(waiting_.empty() || round_ != 0);
+  GRAPHDB_CHECK(confirmed_.empty() || proposing_);
 }
 
 void TimestampOracle::On(const oracle_event::BecameLeader& event, Effects* effects) {
@@ -101,6 +122,7 @@ void TimestampOracle::ReleaseConfirmed(Effects* effects) {
     ++released_;
     ++released;
   }
+  GRAPHDB_CHECK(next_ - 1 <= bound_ || GRAPHDB_MUTANT("rule-oracle.bound-first"));
   confirmed_.erase(confirmed_.begin(), confirmed_.begin() + static_cast<ptrdiff_t>(released));
   const bool low = next_ + bound_window_ / 2 > bound_;
   if ((low || !confirmed_.empty()) && !proposing_) {

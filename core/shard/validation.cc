@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/index/entries.h"
@@ -265,6 +267,9 @@ absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {
     while (write != touched.writes.end() && (*write)->key() < key) ++write;
     return write != touched.writes.end() && (*write)->key() == key;
   });
+  GRAPHDB_CHECK_SIM(absl::c_all_of(part.read_keys(), [&touched](const std::string& key) {
+    return absl::c_binary_search(touched.reads, key) != (touched.WriteOf(key) != nullptr);
+  }));
   return touched;
 }
 
@@ -318,6 +323,8 @@ absl::StatusOr<std::optional<std::string>> Violation(const env::KvReader& reader
                                                      const Touched& touched,
                                                      const KeyVersions& versions, bool own_nodes,
                                                      uint32_t edge_page) {
+  GRAPHDB_CHECK(versions.reads_live.size() == touched.reads.size() &&
+                versions.writes_live.size() == touched.writes.size());
   const Overlay overlay(reader, touched, versions, own_nodes, edge_page);
   absl::string_view live_node;
   for (size_t i = 0; i < touched.writes.size(); ++i) {

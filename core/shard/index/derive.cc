@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -167,6 +168,7 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
     }
     if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op, is_addition));
   }
+  GRAPHDB_CHECK_SIM(addition == additions.end());
   GRAPHDB_RETURN_IF_ERROR(summary.Store(reader, shard, &derived));
   for (Op& op : std::move(derived).TakeOps()) {
     if (op.kind == OpKind::kPut) {

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -14,6 +15,7 @@ namespace graphdb::shard {
 namespace {
 
 bool HasLabel(const Labels& labels, const v1::NodeFilter& filter) {
+  GRAPHDB_CHECK_SIM(absl::c_is_sorted(labels));
   return !filter.relationships() &&
          (filter.label().empty() || absl::c_binary_search(labels, filter.label()));
 }

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
+#include "core/base/mutant.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/memory_kv.h"
 #include "core/storage/mvcc.h"
@@ -29,8 +31,10 @@ class Machine {
     if (command.epoch() == 0) command.set_epoch(1);
     env::KvBatch batch;
     index_ = index_.Next();
+    SetCostlyChecks(ActiveMutant() == nullptr);  // they would end a test that plants a mutant
     absl::StatusOr<ApplyResult> result =
         machine_.Apply(Term(1), index_, command.SerializeAsString(), engine_, &batch);
+    SetCostlyChecks(false);
     EXPECT_TRUE(result.ok()) << result.status();
     if (!result.ok()) return ApplyResult();
     EXPECT_TRUE(engine_.Write(kShard, index_, std::move(batch)).ok());
