@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/group_text.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/applied_record.h"
@@ -78,6 +79,9 @@ void CountingReader::Note(absl::string_view key, absl::string_view value) const 
       (logical.size() <= kNodeKeyBytes || !storage::IsElementKey(logical))) {
     return;
   }
+  GRAPHDB_CHECK_SIM(last_element_.empty() || storage::TagOfKey(last_element_) != tag ||
+                    logical > last_element_)
+      << "the pass returns to " << storage::DescribeKey(logical);
   last_element_.assign(logical.data(), logical.size());
   if (storage::IsTombstone(key, value).value_or(true)) return;
   ++(tag == storage::Tag::kNode ? found_.nodes : found_.relationships);

@@ -1,6 +1,7 @@
 // The applying side of GroupHost: committed entries, and the pause for one that has a load.
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/group_host.h"
@@ -49,6 +50,11 @@ absl::Status GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch)
 }
 
 void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
+  GRAPHDB_CHECK_SIM(entry.index == applied_.index.Next() && entry.term >= applied_.term)
+      << "entry " << entry.index << " after " << applied_.index;
+  GRAPHDB_CHECK_SIM(install_ == nullptr && !install_pending_);
+  GRAPHDB_CHECK_SIM((entry.kind == raft::EntryKind::kConfig) ==
+                    (applied_.config.epoch == entry.index));
   applied_.index = entry.index;
   applied_.term = entry.term;
   applied_ops_ += WorkOf(batch);
@@ -69,6 +75,7 @@ void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
 
 // The load starts in an event of its own, because it may end without waiting for anything.
 void GroupHost::BeginLoad(raft::Entry entry) {
+  GRAPHDB_CHECK_SIM(behind_load_.empty() && entry.index == applied_.index.Next());
   loading_ = true;
   env_.scheduler.Post("group.load", [this, entry = std::move(entry)]() mutable {
     Spawn(LoadAndApply(std::move(entry)), [this](const absl::Status& status) {
@@ -91,6 +98,7 @@ Task<absl::Status> GroupHost::LoadAndApply(raft::Entry entry) {
 }
 
 void GroupHost::PumpAfter(absl::FunctionRef<void()> apply) {
+  GRAPHDB_CHECK_SIM(!pumping_);
   raft_->Tick(env_.clock.Monotonic());
   pumping_ = true;
   apply();

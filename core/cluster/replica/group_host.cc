@@ -87,6 +87,8 @@ bool GroupHost::MayBeDeleted() const {
 }
 
 void GroupHost::Reset() {
+  GRAPHDB_CHECK_SIM(halted_ && !led_ && !announced_ && !loading_ && !install_pending_);
+  GRAPHDB_CHECK_SIM(stage_ == nullptr && install_ == nullptr && deferred_.empty());
   raft_.reset();
   applied_ = {};
   engine_durable_ = leader_commit_ = LogIndex(0);
@@ -94,6 +96,7 @@ void GroupHost::Reset() {
   contradiction_ = absl::OkStatus();
   halted_ = false;
   ++generation_;
+  GRAPHDB_CHECK_SIM(vacant());
 }
 
 absl::Status GroupHost::Start(raft::RecoveredGroup recovered, const v1::DroppedReplica& dropped) {
@@ -216,7 +219,9 @@ absl::Status GroupHost::ReadIndex(raft::ReadId id) {
 std::optional<LogIndex> GroupHost::ReadIndexWith(const raft::Witness& witness) {
   if (witness.term == Term() || halted_ || !announced_) return std::nullopt;
   if (applied_.index < raft_->commit()) return std::nullopt;
-  return raft_->ReadIndexWith(witness);
+  const std::optional<LogIndex> index = raft_->ReadIndexWith(witness);
+  GRAPHDB_CHECK_SIM(!index.has_value() || *index <= applied_.index);
+  return index;
 }
 
 absl::Status GroupHost::ProposeConfig(const raft::Config& target) {
@@ -295,6 +300,14 @@ void GroupHost::Pump() {
     }
   }
   if (!halted_) NoticeRole();
+  if (!halted_ && CostlyChecksEnabled()) {
+    GRAPHDB_CHECK_EQ(led_, raft_->is_leader());
+    GRAPHDB_CHECK(led_ ? led_term_ == raft_->term() : !announced_ && !deposed_);
+    GRAPHDB_CHECK(!announced_ || !deposed_);
+    GRAPHDB_CHECK(engine_durable_ <= applied_.index && applied_.index <= raft_->commit());
+    GRAPHDB_CHECK(install_pending_ || deferred_.empty());
+    GRAPHDB_CHECK(loading_ || behind_load_.empty());
+  }
   pumping_ = false;
   link_.FlushRaft();
 }
@@ -492,6 +505,7 @@ void GroupHost::LetGo(LogIndex through) {
   if (raft_ == nullptr || halted_ || install_ != nullptr) return;
   if (through <= raft_->log().compacted_index()) return;
   NoteStep();
+  GRAPHDB_CHECK(through <= engine_durable_ || GRAPHDB_MUTANT("rule-L5.keep-until-durable"));
   raft_->Compact(through);
   log_.Compact(group_, through);
 }

@@ -161,20 +161,35 @@ void GroupHost::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece, boo
   }
   const uint64_t transfer = piece.snapshot();
   if (stage_ != nullptr) stage_->GiveUp(absl::AbortedError("a newer one has come"));
-  stage_ = std::make_shared<SnapshotStage>(
-      env_, link_, from, piece, [this, from, transfer](absl::StatusOr<StagedSnapshot> staged) {
-        OnStaged(from, transfer, std::move(staged));
+  // A late copy of a first piece begins a second stage with the same id, so the id does not tell
+  // whether a stage is the present one.
+  const auto own = std::make_shared<std::weak_ptr<SnapshotStage>>();
+  *own = stage_ = std::make_shared<SnapshotStage>(
+      env_, link_, from, piece, [this, from, transfer, own](absl::StatusOr<StagedSnapshot> staged) {
+        const bool present = stage_ != nullptr && stage_->id() == transfer &&
+                             (own->lock() == stage_ || GRAPHDB_MUTANT("rule-L6.own-stage"));
+        GRAPHDB_CHECK_SIM(present || !staged.ok()) << "a superseded stage was not given up";
+        if (present) OnStaged(from, transfer, std::move(staged));
       });
   stage_->Start(compresses);
 }
 
 void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSnapshot> staged) {
-  if (halted_ || stage_ == nullptr || stage_->id() != transfer) return;  // superseded
+  if (halted_) return;
+  GRAPHDB_CHECK(stage_ != nullptr && stage_->id() == transfer);
   if (loading_) {
     env_.scheduler.After(options_.heartbeat, "snapshot.after_load",
-                         [this, from, transfer, staged] { OnStaged(from, transfer, staged); });
+                         [this, from, stage = stage_, staged] {
+                           if (stage == stage_) return OnStaged(from, stage->id(), staged);
+                           // It was complete when it was superseded, so it could no longer be given
+                           // up.
+                           if (staged.ok() && !GRAPHDB_MUTANT("rule-L6.removes-superseded")) {
+                             env_.disk.Remove(staged->file, [](absl::Status) {});
+                           }
+                         });
     return;
   }
+  GRAPHDB_CHECK_SIM(!staged_.has_value() && install_ == nullptr && !install_pending_);
   if (!staged.ok()) {
     env_.log.Log(
         absl::IsCancelled(staged.status()) ? env::LogLevel::kDebug : env::LogLevel::kWarning,
@@ -208,6 +223,10 @@ void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSn
 
 void GroupHost::Install(StagedSnapshot staged, raft::SnapshotMeta meta) {
   GRAPHDB_CHECK(install_ == nullptr);
+  GRAPHDB_CHECK_SIM(!loading_ && behind_load_.empty());
+  GRAPHDB_CHECK_SIM(meta.index > applied_.index);
+  GRAPHDB_CHECK_SIM(raft::DecodeMessage(staged.meta).value_or(raft::Message()).snapshot == meta)
+      << "the staged file is of another snapshot";
   GRAPHDB_COVER("cluster.snapshot_install");
   AppliedRecord applied{meta.index, meta.term, meta.config};
   install_ = std::make_unique<SnapshotInstall>(
@@ -223,6 +242,7 @@ void GroupHost::Install(StagedSnapshot staged, raft::SnapshotMeta meta) {
 }
 
 void GroupHost::FinishInstall(const raft::SnapshotMeta& meta) {
+  GRAPHDB_CHECK(install_ != nullptr);
   raft::GroupWrite write;
   write.shard = group_;
   write.installed = raft::InstallDone{meta};
@@ -260,6 +280,7 @@ void GroupHost::FinishInstall(const raft::SnapshotMeta& meta) {
         Halt(made);
         return;
       }
+      GRAPHDB_CHECK_SIM(applied_.index == meta.index && applied_.term == meta.term);
       const absl::Status restored = machine_->Restored();
       if (!restored.ok()) Halt(restored);
       return;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -147,9 +148,14 @@ void IndexParts::EndSlice(const JobRef& job) {
   }
   job->writer.reset();
   job->ended = true;
+  GRAPHDB_CHECK_GT(running_, 0u);
   --running_;
   Wake(*job);
   StartQueued();
+  const auto is_open = [](const auto& one) { return !one.second->ended; };
+  GRAPHDB_CHECK_SIM(std::ranges::count_if(jobs_, is_open) <=
+                    std::ssize(queue_) + static_cast<ptrdiff_t>(running_))
+      << "a job is neither queued nor running";
 }
 
 // In events of their own, because the caller may be in the middle of applying an entry.
@@ -203,6 +209,9 @@ Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId 
       co_await WhenEnded(shard, /*urgent=*/true);
     }
   }
+  const v1::IndexPart& built = Find(shard)->part;
+  GRAPHDB_CHECK_SIM(built.index() == part.index() && built.number() == part.number() &&
+                    built.end() == part.end());
   std::unique_ptr<env::SortedLoad> load = std::move(Find(shard)->load);
   Drop(shard);
   co_return load;

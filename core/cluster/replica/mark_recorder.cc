@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/cluster_version.h"
@@ -109,6 +110,9 @@ std::optional<v1::MetaRequest> MarkRecorder::TakeUnsaved() {
 }
 
 v1::MetaRequest MarkRecorder::TakeRequest(bool leads) {
+  GRAPHDB_CHECK_SIM(std::ranges::is_sorted(unsaved_, {}, &shard::TimeMark::timestamp));
+  GRAPHDB_CHECK_SIM(unsaved_.empty() ||
+                    unsaved_.front().timestamp.value() > meta_.past().last_timestamp());
   sent_at_ = env_.clock.Monotonic();
   sent_as_leader_ = leads;
   v1::MetaRequest request;

@@ -200,6 +200,8 @@ void MetaHost::UpdateView(const v1::PutSchema* change) {
     schema->clear_partial();
     if (change != nullptr) shard::MergeDifference(*change, schema);
     GRAPHDB_CHECK_EQ(static_cast<uint32_t>(schema->indexes_size()), schema->large().count());
+    GRAPHDB_CHECK_SIM(change == nullptr ||
+                      shard::SummaryOf(*schema).bytes() == schema->large().bytes());
   }
   view_ = *std::move(view);
   if (view_.cluster_id().empty()) return;

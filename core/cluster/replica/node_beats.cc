@@ -109,6 +109,8 @@ void NodeBeats::BeatAll() {
       }
       continue;
     }
+    // The receiver walks through the claims beside its own groups.
+    GRAPHDB_CHECK_SIM(std::ranges::is_sorted(peer.claims, {}, &raft::Beat::Group::shard));
     beat.groups = std::move(peer.claims);
     Send(peer.node, std::move(beat), /*urgent=*/true);
   }
@@ -146,6 +148,7 @@ void NodeBeats::OnBeat(NodeId from, absl::string_view bytes) {
 void NodeBeats::OnClaims(NodeId from, const raft::Beat& beat) {
   raft::Beat reply{raft::Beat::Kind::kReply, self_, beat.from, beat.round, {}};
   reply.groups.reserve(beat.groups.size());
+  GRAPHDB_CHECK_SIM(answers_ == nullptr && !beating_);
   answers_ = &reply.groups;
   for (const raft::Beat::Group& claim : beat.groups) {
     GroupHost* group = host_.GroupForMessage(claim.shard, beat.to);

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 
 #include "absl/strings/match.h"
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -120,6 +122,21 @@ absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batc
       if (op.kind == env::KvBatch::Kind::kPut) NoteInSeries(op.key);
     } else if (auto* const known = IsCached(op.key) ? records_.Find(op.key) : nullptr) {
       *known = op.kind == env::KvBatch::Kind::kPut ? std::optional(op.value) : std::nullopt;
+    }
+  }
+  if (CostlyChecksEnabled()) {
+    GRAPHDB_CHECK(records_.size() <= kCachedRecords() && absent_from_.size() <= kCachedSeries());
+    std::set<absl::string_view> later;
+    for (auto op = batch.ops().rbegin(); op != batch.ops().rend(); ++op) {
+      if (op->kind == env::KvBatch::Kind::kDeleteRange) {
+        GRAPHDB_CHECK_EQ(records_.size(), 0u);
+      } else if ((IsCached(op->key) || IsOfSeries(op->key)) && later.insert(op->key).second) {
+        const std::optional<std::string>* const known = records_.Find(op->key);
+        GRAPHDB_CHECK(op->kind == env::KvBatch::Kind::kPut
+                          ? !Contradicts(op->key, op->value)
+                          : known == nullptr || !known->has_value())
+            << storage::DescribeKey(op->key);
+      }
     }
   }
   dead_spans_.OnBatch(batch);

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -88,6 +89,9 @@ void RunLoader::DropSnapshotIfUnneeded() {
 }
 
 PreparedLoad RunLoader::Take() {
+  GRAPHDB_CHECK(done());
+  GRAPHDB_CHECK_SIM(!summary_.valid() || (piece_ == run_.pieces() && !entries_->Valid()))
+      << "a part of the run or of its index entries is not in the load";
   return {summary_.valid() ? std::move(load_) : nullptr, summary_.SerializeAsString()};
 }
 

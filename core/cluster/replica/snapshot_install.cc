@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/env/workers.h"
@@ -122,6 +123,7 @@ void SnapshotInstall::Step() {
     timer_ = env_.scheduler.After(kStallPoll, "snapshot.install", [this] { Step(); });
     return;
   }
+  GRAPHDB_CHECK(load_ == nullptr) << "the load has not been ingested";
   env::KvBatch batch;
   absl::Status status = FillBatch(&batch);
   const bool last = reader_.done() && !pairs_.has_frame();
@@ -154,6 +156,8 @@ absl::Status SnapshotInstall::FillBatch(env::KvBatch* batch) {
 }
 
 void SnapshotInstall::Finish(absl::Status status) {
+  GRAPHDB_CHECK(done_ != nullptr);
+  GRAPHDB_CHECK_SIM(!status.ok() || (reader_.done() && pairs_.empty()));
   Done done = std::move(done_);
   done(std::move(status));  // may destroy this object
 }

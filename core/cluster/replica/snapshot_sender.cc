@@ -54,6 +54,9 @@ class SnapshotSender::Source {
         iterator_ = reader_.Iterate(ranges_[range_].begin, ranges_[range_].end);
       }
       if (iterator_->Valid()) {
+        // The receiver's sorted load relies on the order.
+        GRAPHDB_CHECK_SIM(std::exchange(last_key_, std::string(iterator_->key())) <
+                          iterator_->key());
         PutStagedPair(&data, iterator_->key(), iterator_->value());
         iterator_->Next();
         continue;
@@ -89,6 +92,7 @@ class SnapshotSender::Source {
   const bool compresses_;
   bool checked_ = false;
   size_t range_ = 0;
+  std::string last_key_;  // only with costly checks
   std::unique_ptr<env::KvIterator> iterator_;
   uint64_t offset_ = 0;
   uint32_t crc_ = 0;  // of the stream up to offset_
@@ -153,6 +157,10 @@ void SnapshotSender::OnRead(absl::StatusOr<Piece> piece) {
   }
   const Duration pause =
       link_.PaceTransfer(piece->message.compressed().size(), transfer_.bytes_per_second);
+  GRAPHDB_CHECK_SIM(piece->message.offset() ==
+                    (unacknowledged_.empty() ? acknowledged_ : unacknowledged_.back().end));
+  GRAPHDB_CHECK_SIM(unacknowledged_.size() < (acknowledged_ == 0 ? 1 : transfer_.window));
+  GRAPHDB_CHECK_SIM(!piece->message.last() || !unverified_end_.has_value());
   unacknowledged_.push_back(*std::move(piece));
   Send(unacknowledged_.back());
   if (unacknowledged_.size() == 1) AwaitAck();
@@ -228,6 +236,9 @@ void SnapshotSender::OnAck(const v1::SnapshotAck& ack) {
     acknowledged_ = unacknowledged_.front().end;
     unacknowledged_.pop_front();
   }
+  GRAPHDB_CHECK_SIM(acknowledged_ <= ack.offset());
+  GRAPHDB_CHECK_SIM(unacknowledged_.empty() ||
+                    unacknowledged_.front().message.offset() == acknowledged_);
   moved_ = env_.clock.Monotonic();
   env_.scheduler.Cancel(timer_);
   if (!unacknowledged_.empty()) AwaitAck();

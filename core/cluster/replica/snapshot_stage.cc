@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_format.h"
+#include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -60,6 +61,7 @@ void SnapshotStage::OnPiece(const v1::SnapshotPiece& piece) {
 }
 
 void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
+  GRAPHDB_CHECK(phase_ == Phase::kIdle && file_.has_value() && piece.offset() == received_);
   phase_ = Phase::kWriting;
   env_.scheduler.Cancel(silence_);
   const bool pipelined = !piece.compressed().empty();
@@ -79,6 +81,7 @@ void SnapshotStage::WritePiece(const v1::SnapshotPiece& piece) {
   const uint32_t file_crc = staged_.compressed ? Crc32c(*data, staged_.crc32c) : crc;
   auto done = [=, self = shared_from_this(), this](absl::Status status) {
     if (!GoesOn(std::move(status))) return;
+    GRAPHDB_CHECK(phase_ == Phase::kWriting);
     received_ = received;
     received_crc_ = crc;
     staged_.crc32c = file_crc;
@@ -119,6 +122,9 @@ void SnapshotStage::Verify() {
     env_.scheduler.Post("snapshot.verify", [self = shared_from_this(), this] { Verify(); });
     return;
   }
+  GRAPHDB_CHECK(phase_ == Phase::kSealing && !file_.has_value());
+  GRAPHDB_CHECK_SIM(staged_.compressed ||
+                    (staged_.bytes == received_ && staged_.crc32c == received_crc_));
   phase_ = Phase::kStaged;
   Done done = std::move(done_);
   done(staged_);
@@ -142,10 +148,12 @@ void SnapshotStage::CloseFile() {
 }
 
 void SnapshotStage::Fail(absl::Status status) {
+  GRAPHDB_CHECK_SIM(phase_ != Phase::kFailed && phase_ != Phase::kStaged);
   phase_ = Phase::kFailed;
   env_.scheduler.Cancel(silence_);
   CloseFile();
-  env_.disk.Remove(staged_.file, [](absl::Status) {});
+  // If the name was taken, the file is that of an earlier stage of this transfer, which removes it.
+  if (!absl::IsAlreadyExists(status)) env_.disk.Remove(staged_.file, [](absl::Status) {});
   Ack(false, true);
   Done done = std::move(done_);
   done(std::move(status));  // may destroy this object

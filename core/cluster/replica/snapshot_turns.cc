@@ -1,6 +1,7 @@
 #include "core/cluster/replica/snapshot_turns.h"
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -20,6 +21,14 @@ constexpr Duration kWaitSilenceMax = Duration::Seconds(2);
 bool SnapshotTurns::HasRoom(Instant now) {
   std::erase_if(turns_, [this](const auto& turn) { return !receives_(turn.first); });
   std::erase_if(waiting_, [now](const Waiting& one) { return now - one.heard > kWaitSilenceMax; });
+  GRAPHDB_CHECK_SIM(absl::c_all_of(waiting_, [this](const Waiting& one) {
+    const ShardId group(static_cast<uint16_t>(one.first.group()));
+    const auto is_of_group = [&](const Waiting& other) {
+      return other.first.group() == group.value();
+    };
+    return large_.contains(group) && !turns_.contains(group) && one.first.offset() == 0 &&
+           absl::c_count_if(waiting_, is_of_group) == 1;
+  }));
   int installing = 0;
   for (const auto& [group, turn] : turns_) {
     if (now - turn.heard > kTurnSilenceMax) continue;
