@@ -181,8 +181,7 @@ void GroupHost::OnStaged(NodeId from, uint64_t transfer, absl::StatusOr<StagedSn
     env_.scheduler.After(options_.heartbeat, "snapshot.after_load",
                          [this, from, stage = stage_, staged] {
                            if (stage == stage_) return OnStaged(from, stage->id(), staged);
-                           // It was complete when it was superseded, so it could no longer be given
-                           // up.
+                           // It was already complete, so GiveUp has left its file.
                            if (staged.ok() && !GRAPHDB_MUTANT("rule-L6.removes-superseded")) {
                              env_.disk.Remove(staged->file, [](absl::Status) {});
                            }
