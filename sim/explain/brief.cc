@@ -1,12 +1,14 @@
 #include "sim/explain/brief.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 
 namespace graphdb::sim {
 namespace {
@@ -112,7 +114,118 @@ size_t MessageLength(absl::string_view text) {
   return fields > 1 ? length : 0;
 }
 
+// A message within a status, with the fields that are not messages.
+struct StatusPart {
+  size_t parent = 0;
+  std::string name = {};
+  std::string kind = {};  // the names from the top down to it
+  size_t position = 0;    // among the parts of its kind in its parent
+  std::map<std::string, std::string> fields = {};
+};
+
+// The first part is the status itself, and a parent precedes its parts.
+std::vector<StatusPart> SplitStatus(absl::string_view text) {
+  std::vector<StatusPart> parts(1);
+  std::map<std::pair<size_t, std::string>, size_t> counts;
+  size_t open = 0;
+  for (std::string name(Next(&text)); !name.empty(); name = std::string(Next(&text))) {
+    if (name == "}") {
+      open = parts[open].parent;
+    } else if (Next(&text) == "{") {
+      parts.push_back(
+          {open, name, absl::StrCat(parts[open].kind, ".", name), counts[{open, name}]++});
+      open = parts.size() - 1;
+    } else {
+      std::string& value = parts[open].fields[name];
+      absl::StrAppend(&value, value.empty() ? "" : ",", Next(&text));
+    }
+  }
+  return parts;
+}
+
+// An enumerator or a sentence.
+bool IsRemark(absl::string_view value) {
+  if (absl::StartsWith(value, "\"")) return absl::StrContains(value, ' ');
+  return !value.empty() && absl::ascii_isupper(value[0]);
+}
+
+// The fields of `part` that are remarks, or whose value most parts of its kind do not have.
+std::vector<std::string> UnusualFields(const StatusPart& part, const std::vector<StatusPart>& all) {
+  std::vector<const StatusPart*> peers;
+  std::map<std::string, std::string> fields = part.fields;  // An absent field has an empty value.
+  for (const StatusPart& peer : all) {
+    if (peer.kind != part.kind) continue;
+    peers.push_back(&peer);
+    for (const auto& [name, value] : peer.fields) fields.try_emplace(name);
+  }
+  std::vector<std::string> unusual;
+  for (const auto& [name, value] : fields) {
+    std::map<std::string, size_t> votes;
+    for (const StatusPart* peer : peers) {
+      const auto found = peer->fields.find(name);
+      ++votes[found == peer->fields.end() ? "" : found->second];
+    }
+    const auto most = [&](const auto& vote) { return 2 * vote.second > peers.size(); };
+    const auto usual = std::find_if(votes.begin(), votes.end(), most);
+    const bool shared = peers.size() > 1 && usual != votes.end() && usual->first == value;
+    const bool deviates = usual != votes.end() && usual->first != value;
+    if (deviates || (IsRemark(value) && (!shared || value[0] == '"')))
+      unusual.push_back(value.empty() ? "no " + name : absl::StrCat(name, " ", value));
+  }
+  // The text format leaves out a field that is false.
+  if (fields.contains("num_shards") && fields.contains("cluster_version") &&
+      !fields.contains("preferred_leaders"))
+    unusual.push_back("preferred_leaders false");
+  return unusual;
+}
+
 }  // namespace
+
+std::string WithoutBytes(absl::string_view text) {
+  std::string out;
+  while (!text.empty()) {
+    absl::string_view rest = text;
+    const size_t word_end = std::min(text.find_first_of(" \""), text.size());
+    const absl::string_view part =
+        text[0] == '"' ? Next(&rest) : text.substr(0, std::max<size_t>(word_end, 1));
+    const bool raw = absl::StrContains(part, "\\x") || absl::StrContains(part, "\\0");
+    absl::StrAppend(&out, raw ? "(bytes)" : part);
+    text.remove_prefix(part.size());
+  }
+  return out;
+}
+
+std::vector<std::string> UnusualParts(absl::string_view line) {
+  size_t length = 0;
+  while (!line.empty() && (length = MessageLength(line)) <= kEmbeddedBytesMax) {
+    line.remove_prefix(std::min(line.find(' '), line.size() - 1) + 1);
+  }
+  if (line.empty()) return {};
+  const std::vector<StatusPart> parts = SplitStatus(line.substr(0, length));
+  std::vector<std::string> labels;
+  std::vector<std::string> texts;
+  size_t remarks = 0;  // They come first.
+  for (const StatusPart& part : parts) {
+    std::string label = labels.empty() ? "" : labels[part.parent];
+    absl::StrAppend(&label, label.empty() ? "" : ".", part.name);
+    const auto name = part.fields.find("name");
+    const auto is_second = [&](const StatusPart& p) {
+      return p.kind == part.kind && p.position > 0;
+    };
+    if (name != part.fields.end() || std::any_of(parts.begin(), parts.end(), is_second)) {
+      absl::StrAppend(&label, "[",
+                      name == part.fields.end() ? absl::StrCat(part.position) : name->second, "]");
+    }
+    labels.push_back(label);
+    const std::string fields = absl::StrJoin(UnusualFields(part, parts), ", ");
+    if (fields.empty()) continue;
+    const bool remark =
+        label.empty() || std::any_of(fields.begin(), fields.end(), absl::ascii_isupper);
+    texts.insert(remark ? texts.begin() + static_cast<ptrdiff_t>(remarks++) : texts.end(),
+                 label.empty() ? fields : absl::StrCat(label, ": ", fields));
+  }
+  return texts;
+}
 
 std::string Shorten(absl::string_view text, size_t size_max) {
   if (text.size() <= size_max) return std::string(text);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -18,6 +19,13 @@ std::string Brief(absl::string_view text);
 
 // Applies Brief() to each protobuf message within a text, and leaves the rest as it is.
 std::string BriefWithin(absl::string_view text);
+
+// Replaces each word or quoted string that has an escaped byte by "(bytes)".
+std::string WithoutBytes(absl::string_view text);
+
+// For a line with a protobuf message that is too long for BriefWithin(), such as a status: the
+// parts that have a remark or that differ from most others of their kind, with only those fields.
+std::vector<std::string> UnusualParts(absl::string_view line);
 
 // Cuts a text that is longer than `size_max` bytes, but never inside a UTF-8 sequence.
 std::string Shorten(absl::string_view text, size_t size_max);

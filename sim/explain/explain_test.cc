@@ -1,16 +1,19 @@
 #include <string>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/check/list_append.h"
 #include "sim/check/raft_safety.h"
 #include "sim/check/register.h"
 #include "sim/explain/brief.h"
+#include "sim/explain/cause_block.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/node_events.h"
 #include "sim/explain/page.h"
 #include "sim/explain/recording.h"
+#include "sim/explain/rows.h"
 #include "sim/explain/story.h"
 #include "sim/model/batches.h"
 #include "sim/model/graph_ledger.h"
@@ -174,21 +177,64 @@ TEST(BriefTest, ShortensOnlyTheMessagesWithinAText) {
   }
 }
 
-TEST(ExplainTest, TheRuleAndTheMessageStandInForValues) {
-  RunResult result = Failed("two leaders\n    details");
-  result.oracle = "election-safety";
-  EXPECT_EQ(Findings(result, {}),
-            "Expected:   a term has at most one leader\nObserved:   two leaders\n");
-  result.oracle = "new";
-  EXPECT_THAT(Findings(result, {}), HasSubstr("the rule of `new`"));
-  result.clue = {.expected = "1", .observed = "2"};
-  EXPECT_EQ(Findings(result, {}), "Expected:   1\nObserved:   2\n");
+TEST(BriefTest, BytesAreLeftOut) {
+  EXPECT_EQ(WithoutBytes(R"(key \x00\x01a is "a b\x02" or "c d")"),
+            R"(key (bytes) is (bytes) or "c d")");
 }
 
+TEST(CauseBlockTest, WithoutAnAnalysisItSaysWhatIsNotKnown) {
+  RunResult result = Failed("two leaders\n    details");
+  result.oracle = "election-safety";
+  EXPECT_EQ(CauseBlock(result, {}),
+            "Cause: not established; no recorded step is shown to have caused the failure.\n"
+            "  Subject:    not named by the oracle\n"
+            "  Expected:   a term has at most one leader\n"
+            "  Observed:   two leaders\n"
+            "  Last right: not known\n"
+            "  Step:       not known\n");
+  result.oracle = "new";
+  EXPECT_THAT(CauseBlock(result, {}), HasSubstr("the rule of `new`"));
+  EXPECT_EQ(CauseBlock(RunResult(), {}), "");
+}
+
+TEST(CauseBlockTest, ALongStatusIsReducedToItsUnusualParts) {
+  std::string status = "unhealthy\n    status: cluster_id: \"a3\"";
+  for (int n = 1; n <= 5; ++n) {
+    status += " nodes { name: \"node" + std::to_string(n) + "\" store_id: " + std::to_string(n) +
+              (n == 5 ? " health: BEHIND groups_voting: 2 note: \"it lags\" }"
+                      : " health: HEALTHY groups_voting: 3 }");
+  }
+  EXPECT_THAT(CauseBlock(Failed(status + " num_shards: 2 cluster_version: 11"), {}),
+              testing::EndsWith("  Unusual:    preferred_leaders false\n              "
+                                "nodes[\"node5\"]: groups_voting 2, health BEHIND, "
+                                "note \"it lags\"\n"));
+}
+
+TEST(RowsTest, OnlyTheRowsThatDifferAreListed) {
+  const auto rows = CompareRows("{(1, 'a), ('), (2, [3, 4]), (2, [3, 4])} nodes +1",
+                                "{(2, [3, 4]), (1, 'a), ('), (5, [])} nodes +2");
+  ASSERT_TRUE(rows);
+  EXPECT_THAT(rows->missing, testing::ElementsAre("(2, [3, 4])", "nodes +1"));
+  EXPECT_THAT(rows->extra, testing::ElementsAre("(5, [])", "nodes +2"));
+  EXPECT_EQ(CompareRows("[1 2 3]", "[1 3 2]")->order, "row 2 is 3 instead of 2");
+  EXPECT_FALSE(CompareRows("success", "{}"));
+  EXPECT_FALSE(CompareRows("{(1), (2", "{}"));
+}
+
+TEST(RowsTest, WildcardsAndChoicesMatch) {
+  EXPECT_THAT(CompareRows("a ;; t: ** ;; 2", "a ;; t: 17")->missing, testing::ElementsAre("2"));
+  EXPECT_THAT(CompareRows("{(1, {one of: [[4], [5]]})}", "{(1, [5]), (1, [6])}")->extra,
+              testing::ElementsAre("(1, [6])"));
+}
+
+// The lines of the block with the two values.
 std::string FindingsOf(const Clue& clue) {
   RunResult result = Failed("a message");
   result.clue = clue;
-  return Findings(result, {});
+  const std::string block = CauseBlock(result, {});
+  const size_t begin = block.find("Expected:");
+  return absl::StrReplaceAll(block.substr(begin, block.find("  Last right:") - begin),
+                             {{"\n  ", "\n"}});
 }
 
 TEST(ExplainTest, AMismatchHasBothValuesAndKeepsItsSubject) {
@@ -310,8 +356,7 @@ TEST(ExplainTest, AHaltComesFirstAndItsRepeatsAreFolded) {
       Failed("node3 halted: DATA_LOSS: entry 9\n    late\n    cluster state: all up");
   result.clue = {.nodes = {NodeId(2)}, .halted_at = Duration::Seconds(5)};
   const std::string text = Explain(recording, result, &Verbatim, 10);
-  EXPECT_THAT(text,
-              testing::StartsWith("FAILED bank: node3 halted: DATA_LOSS: entry 9\n    late\nInv"));
+  EXPECT_THAT(text, HasSubstr("\n\nFAILED bank: node3 halted: DATA_LOSS: entry 9\n    late\nInv"));
   EXPECT_THAT(text,
               HasSubstr("node3 logs: ERROR raft.log: segment 7 is short\n"
                         ">   5.000000s  node3 halts: DATA_LOSS: entry 9 is missing (20 times, "
@@ -404,6 +449,7 @@ TEST(ExplainTest, ALostWriteOpensAtTheWriteAndGoesOnToTheEnd) {
   EXPECT_EQ(failure.from, Duration::Seconds(10));
   EXPECT_EQ(failure.until, Duration::Seconds(30));
   EXPECT_THAT(Explain(recording, result, &Verbatim, 3), HasSubstr("13.000000s  node2 installs"));
+  EXPECT_THAT(Explain(recording, result, &Verbatim, 3), HasSubstr("State at 30.000000s"));
 }
 
 TEST(FailureTest, AWriteThatIsHalfAppliedDuringABadReadIsAKeyWrite) {

@@ -283,6 +283,7 @@ Failure FindFailure(const Recording& recording, const RunResult& result) {
   failure.from = result.virtual_time;
   failure.to = result.virtual_time;
   failure.until = result.virtual_time;
+  failure.noticed = result.virtual_time;
   if (!failure.failed) return failure;
   failure.clue = result.clue;
   if (failure.clue.halted_at) {
@@ -300,13 +301,15 @@ Failure FindFailure(const Recording& recording, const RunResult& result) {
     failure.clue.groups = named.groups;
   }
   AddElements(recording, &failure);
-  // An oracle that names a group checks after every event, so its failure is at the end of the run.
-  if (!names_operation && failure.clue.groups.empty()) {
+  // An oracle that names a group or checks a node's memory fails at the end of the run.
+  const bool of_memory = result.oracle == "caches" || result.oracle == "image";
+  if (!names_operation && failure.clue.groups.empty() && !of_memory) {
     failure.witness = NamedWrites(recording, failure.clue, result.virtual_time);
   }
   SetMoment(recording, result, &failure);
   failure.until =
       names_operation ? failure.to : failure.clue.halted_at.value_or(result.virtual_time);
+  failure.noticed = failure.clue.halted_at ? failure.to : failure.until;
   AddWrites(recording, &failure);
   AddKeyWrites(recording, result.virtual_time, &failure);
   AddTouched(recording, &failure);

@@ -35,6 +35,8 @@ struct Failure {
   Duration to;
   // Where the story ends. This is later than `to` if only the end of the run showed the failure.
   Duration until;
+  // When the failure showed: the first halt, or else `until`. The state is told for this time.
+  Duration noticed;
 
   bool Names(NodeId node) const;
   bool Names(ShardId group) const;

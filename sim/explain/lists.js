@@ -179,7 +179,7 @@ function listStory() {
   byId("story").replaceChildren(
     ...(run.failed ? [] : [element("p", "No oracle failed.")]),
     steps,
-    element("h2", `State at ${seconds(raw.focus[1])}`),
+    element("h2", `State at ${seconds(raw.noticed)}`),
     ...standing,
   );
 }

@@ -118,7 +118,7 @@ class PageData {
                     {"failed", failure_.failed},
                     {"oracle", result.oracle},
                     {"message", Shortened(result.message, kVerdictMax)},
-                    {"cause", Findings(result, title.evidence)},
+                    {"cause", CauseBlock(result, title.evidence.cause)},
                     {"end", Us(result.virtual_time)},
                     {"events", result.events},
                     {"trace", TraceHash::HexOf(result.trace_hash)}};
@@ -321,7 +321,8 @@ class PageData {
                        Shortened(step.text, kTextMax)});
     }
     data_["story"] = std::move(story);
-    data_["standing"] = StandingAt(recording_, failure_.to);
+    data_["standing"] = StandingAt(recording_, failure_.noticed);
+    data_["noticed"] = Us(failure_.noticed);
   }
 
   // Returns how many bytes it takes.

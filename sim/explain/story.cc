@@ -14,7 +14,6 @@
 #include "sim/env/trace_log.h"
 #include "sim/explain/brief.h"
 #include "sim/explain/node_events.h"
-#include "sim/explain/rules.h"
 #include "sim/model/batches.h"
 #include "sim/scenario/fault_plan.h"
 
@@ -34,7 +33,6 @@ constexpr size_t kHaltsMax = 5;
 constexpr size_t kLogLinesMax = 5;  // of a node before it halts
 constexpr Duration kLogLinesBefore = Duration::Seconds(5);
 constexpr size_t kResultMax = 60;  // of a write that is not in the witness
-constexpr size_t kLineMax = 300;
 constexpr size_t kScreenSteps = 26;
 // Observer::Describe begins with this.
 constexpr absl::string_view kClusterState = "\n    cluster state: ";
@@ -229,7 +227,8 @@ class Teller {
         if (!absl::StartsWith(part, group) || !BearsOnIt(part.substr(group.size()))) continue;
         told.push_back({message.sent, message.from, true,
                         absl::StrCat(ActorName(message.from), " to ", ActorName(message.to), ": ",
-                                     Shorten(part, kBriefMax), " (", FateText(message.fate), ")")});
+                                     Shorten(WithoutBytes(part), kBriefMax), " (",
+                                     FateText(message.fate), ")")});
       }
     }
     const size_t first = told.size() > kMessagesMax ? told.size() - kMessagesMax : 0;
@@ -432,19 +431,6 @@ std::string VerdictText(const RunResult& result) {
   return BriefWithin(result.message.substr(0, StateOffset(result.message)));
 }
 
-std::string LabeledLine(absl::string_view label, absl::string_view text) {
-  return absl::StrFormat("%-11s %s\n", label,
-                         Shorten(BriefWithin(text.substr(0, text.find('\n'))), kLineMax));
-}
-
-std::string Findings(const RunResult& result, const Evidence& evidence) {
-  if (result.verdict != RunResult::Verdict::kViolation) return "";
-  const Clue& clue = result.clue;
-  return LabeledLine("Expected:", clue.expected.empty() ? RuleOf(result.oracle) : clue.expected) +
-         LabeledLine("Observed:", clue.observed.empty() ? result.message : clue.observed) +
-         evidence.lines;
-}
-
 std::string DescribeMark(const RecordedMark& mark) {
   const std::string actor = ActorName(mark.actor);
   switch (mark.kind) {
@@ -527,16 +513,17 @@ std::string Explain(const Recording& recording, const RunResult& result,
   const Failure failure = FindFailure(recording, result);
   const absl::string_view message = result.message;
   const size_t state_at = StateOffset(message);
-  std::string text = Headline(result, VerdictText(result));
+  std::string text = CauseBlock(result, evidence.cause);
+  absl::StrAppend(&text, text.empty() ? "" : "\n", Headline(result, VerdictText(result)));
   if (failure.failed)
     absl::StrAppend(&text, "Involved: ", NamedText(failure, recording.shards(), evidence), ".\n");
-  absl::StrAppend(&text, Findings(result, evidence),
+  absl::StrAppend(&text,
                   StoryText(TellStory(recording, failure, describe, lines_max, evidence), failure));
-  absl::StrAppend(&text, "\nState at ", FormatTime(failure.to), ":\n");
-  for (const std::string& line : StandingAt(recording, failure.to)) {
+  absl::StrAppend(&text, "\nState at ", FormatTime(failure.noticed), ":\n");
+  for (const std::string& line : StandingAt(recording, failure.noticed)) {
     absl::StrAppend(&text, "  ", line, "\n");
   }
-  const std::string paths = RarePaths(recording, failure.to);
+  const std::string paths = RarePaths(recording, failure.noticed);
   if (!paths.empty()) absl::StrAppend(&text, "  probes hit in the last second: ", paths, "\n");
   if (state_at < message.size()) {
     absl::StrAppend(

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/explain/cause_block.h"
 #include "sim/explain/failure.h"
 #include "sim/explain/recording.h"
 #include "sim/run/run.h"
@@ -24,15 +25,11 @@ struct Step {
 struct Evidence {
   std::vector<std::string> subjects = {};
   std::vector<Step> steps = {};  // that touched them
-  std::string lines = {};        // that follow the expected and the observed value
+  Cause cause = {};
 };
 
 // The message of the verdict, without the state of the cluster and with protobuf messages in brief.
 std::string VerdictText(const RunResult& result);
-// "Expected:   a timestamp above 7\n".
-std::string LabeledLine(absl::string_view label, absl::string_view text);
-// The lines with the expected and the observed value, followed by those of `evidence`.
-std::string Findings(const RunResult& result, const Evidence& evidence);
 
 // The events that led to the failure, in time: the witness, the entries and messages that concern
 // it, the writes to its elements, the leader changes and snapshot installs of its shards, and the
@@ -45,7 +42,7 @@ std::vector<Step> TellStory(const Recording& recording, const Failure& failure,
 // 26.167135s"; "node4 -> node2: nothing arrives".
 std::vector<std::string> StandingAt(const Recording& recording, Duration at);
 
-// The story for a terminal, with the verdict; `lines_max` as `others_max`.
+// The cause, the verdict and the story for a terminal; `lines_max` as `others_max`.
 std::string Explain(const Recording& recording, const RunResult& result,
                     const MessageDescriber& describe, size_t lines_max,
                     const Evidence& evidence = {});

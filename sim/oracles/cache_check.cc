@@ -1,16 +1,19 @@
 #include "sim/oracles/cache_check.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/shard/image_read.h"
 #include "core/shard/index/elements.h"
 #include "core/storage/element_keys.h"
+#include "sim/oracles/key_text.h"
 #include "sim/oracles/stored_versions.h"
 
 namespace graphdb::sim {
@@ -18,19 +21,29 @@ namespace {
 
 using storage::Tag;
 
-std::string VersionText(const storage::Versioned& version) {
+std::string VersionText(ElementId id, const storage::Versioned& version) {
   if (version.ts == Timestamp()) return "no version";
-  return absl::StrCat(version.tombstone ? "a tombstone" : absl::BytesToHexString(version.value),
-                      " of timestamp ", version.ts.value());
+  return ValueInWords(storage::VersionedKey(storage::NodeKey(id), version.ts),
+                      static_cast<char>(version.tombstone ? 0 : 1) + version.value);
 }
 
-std::string ListText(const storage::AdjacencyList& list) {
-  std::string text = absl::StrCat(list.page.entries, " relationships [");
-  storage::ForEachVersion(list.page.packed, [&text](const storage::VersionView& edge) {
-    absl::StrAppend(&text, " ", shard::IdAt(edge.key).value(), "@", edge.ts.value());
+// The timestamps of the relationships, by id.
+using ListedVersions = std::map<uint64_t, uint64_t>;
+
+ListedVersions VersionsIn(const storage::AdjacencyList& list) {
+  ListedVersions versions;
+  storage::ForEachVersion(list.page.packed, [&versions](const storage::VersionView& edge) {
+    versions[shard::IdAt(edge.key).value()] = edge.ts.value();
     return absl::OkStatus();
   }).IgnoreError();
-  return absl::StrCat(text, " ] from timestamp ", list.valid_from.value());
+  return versions;
+}
+
+std::string ListText(const ListedVersions& versions) {
+  const auto format = [](std::string* out, const auto& version) {
+    absl::StrAppend(out, "relationship ", version.first, " at timestamp ", version.second);
+  };
+  return absl::StrCat("[", absl::StrJoin(versions, ", ", format), "]");
 }
 
 // The similarity of a vector to itself is 1, so the bound of its row must not be lower.
@@ -55,7 +68,7 @@ MaybeViolation CheckCachedNode(const env::KvReader& engine, const storage::NodeC
                                         .value_or(storage::Versioned{Timestamp(), true, {}});
   if (stored == *cached) return std::nullopt;
   return Mismatch("caches", absl::StrCat("node ", id.value(), " in the node cache"),
-                  VersionText(stored), VersionText(*cached), {.elements = {id.value()}});
+                  VersionText(id, stored), VersionText(id, *cached), {.elements = {id.value()}});
 }
 
 MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& prefix,
@@ -73,8 +86,21 @@ MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& p
     return std::nullopt;
   }
   const uint64_t id = storage::NodeOfKey(prefix).value();
-  return Mismatch("caches", absl::StrCat("a list of node ", id, " in the adjacency cache"),
-                  ListText(stored), ListText(list), {.elements = {id}});
+  const std::string subject = absl::StrCat("a list of node ", id, " in the adjacency cache");
+  const ListedVersions expected = VersionsIn(stored);
+  const ListedVersions observed = VersionsIn(list);
+  std::vector<ListedVersions::value_type> differing;
+  absl::c_set_symmetric_difference(expected, observed, std::back_inserter(differing));
+  if (!differing.empty()) {
+    const uint64_t first = differing.front().first;
+    return Mismatch("caches", absl::StrCat("relationship ", first, " in ", subject),
+                    ListText(expected), ListText(observed), {.elements = {first, id}});
+  }
+  const auto summary = [&prefix](const storage::AdjacencyList& of) {
+    return absl::StrCat(of.page.entries, " relationships from timestamp ", of.valid_from.value(),
+                        " in ", ValueInWords(prefix, of.page.packed));
+  };
+  return Mismatch("caches", subject, summary(stored), summary(list), {.elements = {id}});
 }
 
 MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::RecordCache& cache) {
@@ -83,9 +109,9 @@ MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::Re
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       if (!cache.Contradicts(it->key(), it->value())) continue;
       const std::optional<std::string> cached = cache.Get(it->key()).value_or(std::nullopt);
-      return Mismatch("caches", storage::DescribeKey(it->key()) + " in the record cache",
-                      absl::BytesToHexString(it->value()),
-                      cached ? absl::BytesToHexString(*cached) : "none");
+      return Mismatch("caches", KeyInWords(it->key()) + " in the record cache",
+                      ValueInWords(it->key(), it->value()),
+                      cached ? ValueInWords(it->key(), *cached) : "none");
     }
   }
   return std::nullopt;

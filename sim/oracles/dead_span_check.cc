@@ -5,12 +5,13 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/index/label_records.h"
 #include "core/storage/element_keys.h"
+#include "sim/oracles/key_elements.h"
+#include "sim/oracles/key_text.h"
 #include "sim/oracles/stored_versions.h"
 
 namespace graphdb::sim {
@@ -103,11 +104,9 @@ MaybeViolation CheckDeadSpans(const env::KvReader& engine, const storage::DeadSp
       const std::string objection = judge.Objection(span, it->key(), it->value());
       if (objection.empty()) continue;
       violation =
-          Mismatch("caches",
-                   absl::StrCat("the dead span from ", absl::BytesToHexString(span.begin), " to ",
-                                absl::BytesToHexString(span.end)),
+          Mismatch("caches", "the dead span that covers " + KeyInWords(it->key()),
                    absl::StrCat("only entries that are dead at timestamp ", span.dead_from.value()),
-                   absl::StrCat(objection, ", ", storage::DescribeKey(it->key())));
+                   objection, {.elements = ElementsOfKey(it->key())});
     }
   });
   return violation;

@@ -3,11 +3,11 @@
 #include <memory>
 #include <string>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/storage/keys.h"
 #include "sim/env/mixing.h"
 #include "sim/oracles/key_elements.h"
+#include "sim/oracles/key_text.h"
 
 namespace graphdb::sim {
 namespace {
@@ -20,8 +20,7 @@ void SkipNodeKeyed(env::KvIterator& it) {
 }
 
 std::string Show(const env::KvIterator& it) {
-  return it.Valid() ? absl::StrCat(storage::DescribeKey(it.key()), " = ",
-                                   absl::CHexEscape(it.value().substr(0, 80)))
+  return it.Valid() ? absl::StrCat(KeyInWords(it.key()), ": ", ValueInWords(it.key(), it.value()))
                     : "no more keys";
 }
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/coding.h"
@@ -26,6 +25,7 @@
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
 #include "sim/oracles/key_check.h"
+#include "sim/oracles/key_text.h"
 #include "sim/oracles/stored_versions.h"
 #include "sim/world/world.h"
 
@@ -175,20 +175,19 @@ void CheckEntries(const env::KvReader& engine, ShardId shard, const v1::IndexSta
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       const auto entry = expected.extract(std::string(it->key()));
       if (!entry.empty() && entry.mapped().first == it->value()) continue;
-      faults->push_back(FaultOf(
-          IndexFault::Kind::kEntry, shard, it->key(),
-          absl::StrCat("has the index entry ", storage::DescribeKey(it->key()),
-                       ", which no index and version of an element explains"),
-          entry.empty()
-              ? WithValues("no entry", storage::DescribeKey(it->key()))
-              : WithValues(absl::CHexEscape(entry.mapped().first), absl::CHexEscape(it->value()))));
+      faults->push_back(FaultOf(IndexFault::Kind::kEntry, shard, it->key(),
+                                absl::StrCat("has ", KeyInWords(it->key()),
+                                             ", which no index and version of an element explains"),
+                                entry.empty()
+                                    ? WithValues("no entry", "an entry")
+                                    : WithValues(ValueInWords(it->key(), entry.mapped().first),
+                                                 ValueInWords(it->key(), it->value()))));
     }
   }
   for (const auto& [entry, needed] : expected) {
     if (!needed.second) continue;
-    faults->push_back(FaultOf(IndexFault::Kind::kEntry, shard, entry,
-                              "lacks the index entry " + storage::DescribeKey(entry),
-                              WithValues(storage::DescribeKey(entry), "no entry")));
+    faults->push_back(FaultOf(IndexFault::Kind::kEntry, shard, entry, "lacks " + KeyInWords(entry),
+                              WithValues("an entry", "no entry")));
   }
 }
 

@@ -211,7 +211,7 @@ Exit status: 0 no failure, 1 a plan failed, 2 usage error, 3 a plan was undecide
 }
 
 CommandSpec Explain() {
-  return {"explain", "Print the events that led to the failure of a run",
+  return {"explain", "Print the cause of a failure and the events that led to it",
           OptionsOfARun({
               {"--html", "FILE", "Also write an interactive timeline as one HTML file"},
               {"--lines", "N", "Most faults, crashes and restarts to list (default: 20)"},

@@ -236,7 +236,8 @@ class Tool {
     trace.recorder = &journal;
     ActiveWorldWatcher() = &journal;
     const Apart apart = RunApart(options, factory_, std::move(trace), [&](const RunResult& result) {
-      const Evidence evidence = cause::FindEvidence(journal, recording, result, g_replay);
+      const Evidence evidence =
+          cause::FindEvidence(journal, recording, result, describe_, g_replay);
       const PageTitle title{options.name,  ToText(options), g_replay,
                             options.nodes, shards,          evidence};
       return Notes{Explain(recording, result, describe_, arguments_.lines, evidence),
@@ -245,9 +246,9 @@ class Tool {
     ActiveWorldWatcher() = nullptr;
     const RunResult& result = apart.result;
     const bool told = apart.notes.size() == 2;
-    std::printf("run: %s seed %llu\n%s%s", options.name.c_str(),
-                static_cast<unsigned long long>(options.seed),
-                (told ? apart.notes[0] : VerdictLine(result)).c_str(), StatsLines(result).c_str());
+    std::printf("%srun: %s seed %llu\n%s", (told ? apart.notes[0] : VerdictLine(result)).c_str(),
+                options.name.c_str(), static_cast<unsigned long long>(options.seed),
+                StatsLines(result).c_str());
     if (result.verdict != RunResult::Verdict::kOk) std::printf("replay: %s\n", g_replay.c_str());
     if (arguments_.html.empty() || !told) return StatusOf(result);
     std::ofstream out(arguments_.html);

@@ -10,14 +10,14 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "sim/env/trace_log.h"
 #include "sim/explain/brief.h"
-#include "sim/explain/cause/cause.h"
+#include "sim/explain/cause/analyses.h"
 #include "sim/explain/cause/facts.h"
 #include "sim/explain/cause/subjects.h"
-#include "sim/explain/cause/wording.h"
+#include "sim/explain/cause/versions.h"
 #include "sim/scenario/fault_plan.h"
 
 namespace graphdb::sim::cause {
@@ -30,6 +30,7 @@ constexpr size_t kFactsMax = 16;
 constexpr size_t kFactsBesideWitnessMax = 6;
 constexpr size_t kSideFactsMax = 3;  // of one kind, unless they touched the main subject
 constexpr size_t kChangesMax = 3;    // of one fact
+constexpr size_t kContextFactsMax = 4;
 constexpr size_t kPartBytesMax = 130;
 
 struct Query {
@@ -175,14 +176,37 @@ std::optional<Duration> TimeOfTimestamp(const std::vector<Fact>& facts, const Qu
   return std::nullopt;
 }
 
+// The last facts about the subjects, for the block. A place counts if there is no other subject.
+void AddContext(const std::vector<Fact>& facts, Query query, Duration until, Cause* cause) {
+  query.focus = query.until = until;
+  std::vector<Step> steps = Select(facts, query, kContextFactsMax);
+  absl::c_stable_sort(steps, [](const Step& a, const Step& b) { return a.at < b.at; });
+  for (const Step& step : steps) cause->Add("Earlier", Timed(step.at, step.text));
+}
+
+// The more specific analyses come first.
+Diagnosis Diagnose(const Case& c) {
+  for (const auto analysis :
+       {FindFailingEvent, RepeatCheck, FindRepetition, FindOtherVersion, CompareDatabases,
+        FindWrongAnswer, FindRejectedEntry, FindWrongSnapshot, FindMissedConflict}) {
+    if (std::optional<Diagnosis> found = analysis(c)) return *std::move(found);
+  }
+  return DescribeSurroundings(c);
+}
+
+Db FailingDatabase(const Journal& journal, absl::string_view message) {
+  if (!journal.source()) return 0;
+  if (absl::StartsWith(message, "on the source: ")) return *journal.source();
+  return journal.source() == 0 ? 1 : 0;
+}
+
 }  // namespace
 
 Evidence FindEvidence(const Journal& journal, const Recording& recording, const RunResult& result,
-                      absl::string_view replay) {
-  // The story itself has the last log lines and the halts of a server that has halted.
-  if (result.verdict != RunResult::Verdict::kViolation || result.clue.halted_at) return {};
+                      const MessageDescriber& describe, absl::string_view replay) {
+  if (result.verdict != RunResult::Verdict::kViolation) return {};
   if (!journal.complete())
-    return {.lines = LabeledLine("Note:", "The run is too long for the journal. Shrink it first.")};
+    return {.cause = {.summary = "the run is too long for the journal. Shrink it first"}};
   const Failure failure = FindFailure(recording, result);
   const std::string message = VerdictText(result);
   const std::vector<Fact> facts = ListFacts(journal, recording);
@@ -196,30 +220,26 @@ Evidence FindEvidence(const Journal& journal, const Recording& recording, const 
     for (const Fact::Part& part : fact.parts) CollectNames(part.text, &query.names);
   }
   AddSubjects(failure, recording, message, &query);
-  Evidence evidence;
-  std::vector<uint64_t> elements = query.Numbers(Kind::kElement);
-  if (journal.source() && (!elements.empty() || absl::StrContains(message, "differ"))) {
-    elements.resize(std::min<size_t>(elements.size(), 1));
-    const std::string difference = OldestDifference(journal, elements);
-    if (!difference.empty())
-      evidence.lines = LabeledLine("At the end:", "the databases differ in " + difference);
-    query.Add(difference.substr(0, difference.find_first_of("(;")));
-  }
+  Case c{journal, recording, result, failure, facts, describe, {}, {}, {}};
+  c.headline = message.substr(0, message.find('\n'));
+  c.db = FailingDatabase(journal, message);
+  if (const auto ids = query.Numbers(Kind::kElement); !ids.empty()) c.element = ids.front();
+  Diagnosis found = Diagnose(c);
+  Evidence evidence{.cause = std::move(found.cause)};
+  Cause& cause = evidence.cause;
+  // The story itself has the last log lines and the halts of a server that has halted.
+  if (result.clue.halted_at) return evidence;
   if (failure.witness.empty()) query.focus = TimeOfTimestamp(facts, query).value_or(failure.to);
-  for (Db db = 0; db < journal.databases(); ++db) {
-    const std::optional<Cause> cause = FindCause(journal, db, result.oracle, result.message);
-    if (!cause) continue;
-    const Write& write = *cause->write;
-    absl::StrAppend(&evidence.lines,
-                    LabeledLine("Cause:", absl::StrCat("at ", FormatTime(write.at), ", ",
-                                                       WriteText(journal, write))),
-                    LabeledLine("Afterwards:", cause->effect), "Stop there: ", replay,
-                    " --until event:", write.event, "\n");
-    query.Add(cause->effect, db == journal.source());
-    query.focus = query.until = write.at;
-    break;
+  if (found.write != nullptr) {
+    cause.stop = absl::StrCat(replay, " --until event:", found.write->event);
+    query.Add(cause.subject.substr(0, cause.subject.find('(')),
+              found.write->db == journal.source());
+    query.focus = found.write->at;
   }
+  if (found.context_until) AddContext(facts, query, *found.context_until, &cause);
   for (const Subject& subject : query.subjects) evidence.subjects.push_back(subject.text);
+  if (cause.subject.empty() && cause.observed.empty() && result.clue.observed.empty())
+    cause.subject = absl::StrJoin(evidence.subjects, ", ");
   const bool told = !failure.witness.empty() && !journal.source();
   evidence.steps = Select(facts, query, told ? kFactsBesideWitnessMax : kFactsMax);
   return evidence;

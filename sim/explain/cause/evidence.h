@@ -1,5 +1,5 @@
-// Selects the facts of a journal that touched the subjects of a violation. The subjects come from
-// the clue and the message, so a new oracle needs no code here.
+// Finds the cause of a violation, and selects the facts of a journal that touched its subjects. The
+// subjects come from the clue and the message, so a new oracle needs no code here.
 //
 // Pure functions; thread-safe.
 #pragma once
@@ -11,6 +11,6 @@ namespace graphdb::sim::cause {
 
 // `replay` is the command that repeats the run.
 Evidence FindEvidence(const Journal& journal, const Recording& recording, const RunResult& result,
-                      absl::string_view replay);
+                      const MessageDescriber& describe, absl::string_view replay);
 
 }  // namespace graphdb::sim::cause

@@ -16,6 +16,7 @@
 #include "sim/explain/brief.h"
 #include "sim/explain/cause/wording.h"
 #include "sim/explain/story.h"
+#include "sim/oracles/key_text.h"
 
 namespace graphdb::sim::cause {
 namespace {
@@ -107,9 +108,10 @@ void AddOperation(ShardId group, const env::KvBatch::Op& op, Fact* fact) {
   } else if (storage::SplitVersionedKey(op.key, &key, &ts) && storage::ParseLogicalKey(key).ok()) {
     fact->kind = Kind::kData;
     if (put) fact->newest = std::max(fact->newest, ts);
-    fact->parts.push_back({put ? absl::StrCat(KeyText(key), " is ", VersionText(op.key, op.value))
-                               : absl::StrCat("removes the version of ", KeyText(key),
-                                              " at timestamp ", ts.value())});
+    fact->parts.push_back(
+        {put ? absl::StrCat(KeyInWords(key), " is ", ValueInWords(op.key, op.value))
+             : absl::StrCat("removes the version of ", KeyInWords(key), " at timestamp ",
+                            ts.value())});
   }
 }
 

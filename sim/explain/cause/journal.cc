@@ -129,10 +129,13 @@ void Journal::LookAtReplica(const Place& place, const raft::Group& raft) {
   replicas_.push_back({now_, db, node, group, false, raft.is_leader(), raft.term(), raft.config()});
 }
 
-const raft::Entry* Journal::EntryOf(const Write& write) const {
-  if (write.kind != Write::Kind::kEntry) return nullptr;
-  const auto found = entries_.find({write.db, write.group, write.index});
+const raft::Entry* Journal::EntryAt(Db db, ShardId group, LogIndex index) const {
+  const auto found = entries_.find({db, group, index});
   return found == entries_.end() ? nullptr : &found->second;
+}
+
+const raft::Entry* Journal::EntryOf(const Write& write) const {
+  return write.kind == Write::Kind::kEntry ? EntryAt(write.db, write.group, write.index) : nullptr;
 }
 
 }  // namespace graphdb::sim::cause

@@ -93,6 +93,8 @@ class Journal final : public Recorder, public WorldWatcher {
   const std::vector<ReplicaState>& replicas() const { return replicas_; }
   const std::vector<ObjectChange>& objects() const { return objects_; }
   const std::deque<RecordedMark>& remarks() const { return remarks_; }  // lines, probes and faults
+  // Null unless a log was seen to hold the entry.
+  const raft::Entry* EntryAt(Db db, ShardId group, LogIndex index) const;
   // Null unless the write applies an entry that a log was seen to hold.
   const raft::Entry* EntryOf(const Write& write) const;
 

@@ -4,10 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/graph/codec.h"
 #include "core/raft/codec.h"
-#include "core/storage/keys.h"
-#include "core/storage/mvcc.h"
 #include "core/storage/packed_versions.h"
 #include "proto/live.pb.h"
 #include "proto/records.pb.h"
@@ -19,36 +16,8 @@ namespace {
 
 using Proto = google::protobuf::Message;
 
-constexpr size_t kValueBytesMax = 40;
-
 std::string Counted(size_t count, absl::string_view noun) {
   return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
-}
-
-std::string PropertiesText(const graph::PropertyMap& properties) {
-  const auto format = [](std::string* out, const auto& property) {
-    const std::string value = property.second.ToString();
-    absl::StrAppend(out, property.first, ": ", value.substr(0, kValueBytesMax),
-                    value.size() > kValueBytesMax ? "..." : "");
-  };
-  return absl::StrCat("{", absl::StrJoin(properties, ", ", format), "}");
-}
-
-std::string ContentText(const storage::LogicalKey& key, absl::string_view value) {
-  // Only the out edge of a relationship has its properties.
-  const bool in_edge = key.tag == storage::Tag::kEdge && !key.outgoing;
-  if (in_edge || key.tag == storage::Tag::kRelationship || key.tag == storage::Tag::kUniqueKey)
-    return "present";
-  if (key.tag == storage::Tag::kEdge) {
-    const auto properties = graph::DecodeRelationshipProperties(value);
-    if (!properties.ok()) return "an unreadable value";
-    return absl::StrCat("[:", key.type, " ", PropertiesText(*properties), "]");
-  }
-  const auto node = graph::DecodeNode(key.node, value);
-  if (!node.ok()) return "an unreadable value";
-  std::string text = "(";
-  for (const std::string& label : node->labels) absl::StrAppend(&text, ":", label);
-  return absl::StrCat(text, node->labels.empty() ? "" : " ", PropertiesText(node->properties), ")");
 }
 
 std::string MembersText(const raft::MemberSet& members) {
@@ -164,6 +133,8 @@ std::string MetaCommandText(const v1::MetaCommand& command) {
   return body == nullptr ? "unreadable" : std::string(body->name());
 }
 
+}  // namespace
+
 std::string EntryText(ShardId group, const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::kNoop) return "the first entry of a new leader";
   if (entry.kind == raft::EntryKind::kConfig) {
@@ -178,35 +149,12 @@ std::string EntryText(ShardId group, const raft::Entry& entry) {
   return command.ParseFromString(entry.data) ? ShardCommandText(command) : "unreadable";
 }
 
-}  // namespace
-
 ActorId ActorOf(const Journal& journal, Db db, NodeId node) {
   return db == journal.source() ? SourceActor(node.value()) : NodeActor(node);
 }
 
 std::string GroupText(const Journal& journal, Db db, ShardId group) {
   return GroupName(db == journal.source() ? SourceGroup(group) : group);
-}
-
-std::string KeyText(absl::string_view logical_key) {
-  const auto key = storage::ParseLogicalKey(logical_key);
-  if (!key.ok() || key->tag == storage::Tag::kNode || key->tag == storage::Tag::kUniqueKey)
-    return storage::DescribeKey(logical_key);
-  const std::string name = absl::StrCat("relationship ", key->relationship.value());
-  if (key->tag == storage::Tag::kRelationship) return name + " (its lookup by id)";
-  return absl::StrCat(name, " (its ", key->outgoing ? "out" : "in", " edge at node ",
-                      key->node.value(), ")");
-}
-
-std::string VersionText(absl::string_view key, absl::string_view value) {
-  absl::string_view logical;
-  Timestamp ts;
-  if (!storage::SplitVersionedKey(key, &logical, &ts)) return "";
-  const auto parsed = storage::ParseLogicalKey(logical);
-  if (!parsed.ok()) return "";
-  const bool deleted = storage::IsTombstone(key, value).value_or(true);
-  return absl::StrCat(deleted ? "deleted" : ContentText(*parsed, value.substr(1)), " at timestamp ",
-                      ts.value());
 }
 
 std::string ConfigText(const raft::Config& config) {

@@ -14,12 +14,10 @@ namespace graphdb::sim::cause {
 ActorId ActorOf(const Journal& journal, Db db, NodeId node);
 std::string GroupText(const Journal& journal, Db db, ShardId group);
 
-// "node 5", "relationship 7 (its in edge at node 3)".
-std::string KeyText(absl::string_view logical_key);
-// "(:Person {age: 3}) at timestamp 12", "deleted at timestamp 14". Empty unless `key` is a version.
-std::string VersionText(absl::string_view key, absl::string_view value);
 // "voters node1, node2; learners node3".
 std::string ConfigText(const raft::Config& config);
+// "commit of transaction 7 at timestamp 9".
+std::string EntryText(ShardId group, const raft::Entry& entry);
 // "shard=1 applies entry 57: stream batch through timestamp 812 with 3 versions".
 std::string WriteText(const Journal& journal, const Write& write);
 
