@@ -1,5 +1,6 @@
 #include "sim/explain/cause_block.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -16,7 +17,9 @@ namespace {
 constexpr size_t kBlockLineMax = 300;
 constexpr size_t kSubjectMax = 1'000;  // A statement is of little use unless it is whole.
 constexpr size_t kRowsShown = 5;       // of each kind
+constexpr size_t kEvidentAnswerMax = 16;
 constexpr size_t kWholeAnswerMax = 100;
+constexpr size_t kSharedBytesShown = 60;
 
 std::string BlockLine(absl::string_view label, absl::string_view text, size_t size_max) {
   const std::string plain = WithoutBytes(BriefWithin(text.substr(0, text.find('\n'))));
@@ -35,6 +38,7 @@ void AddDifferingRows(Cause* cause) {
   const std::optional<RowDifference> rows = CompareRows(cause->expected, cause->observed);
   if (!rows || (rows->missing.empty() && rows->extra.empty() && rows->order.empty())) return;
   if (rows->expected_count + rows->observed_count == 0) return;
+  if (std::max(cause->expected.size(), cause->observed.size()) <= kEvidentAnswerMax) return;
   AddRows("Missing", rows->missing, cause);
   AddRows("Extra", rows->extra, cause);
   cause->Add("Order", rows->order);
@@ -43,6 +47,20 @@ void AddDifferingRows(Cause* cause) {
   const auto count = [](size_t n) { return absl::StrCat(n, n == 1 ? " row" : " rows"); };
   cause->expected = count(rows->expected_count);
   cause->observed = count(rows->observed_count);
+}
+
+// Two long values must not be cut off before they differ.
+void DropSharedBeginning(Cause* cause) {
+  const std::string expected = BriefWithin(cause->expected);
+  const std::string observed = BriefWithin(cause->observed);
+  const auto part =
+      std::mismatch(expected.begin(), expected.end(), observed.begin(), observed.end());
+  const auto shared = static_cast<size_t>(part.first - expected.begin());
+  if (shared <= 2 * kSharedBytesShown) return;
+  const size_t from = expected.rfind(' ', shared - kSharedBytesShown);
+  if (from == std::string::npos) return;
+  cause->expected = "..." + expected.substr(from);
+  cause->observed = "..." + observed.substr(from);
 }
 
 }  // namespace
@@ -69,6 +87,7 @@ std::string CauseBlock(const RunResult& result, Cause cause) {
   fill(&cause.summary, "no recorded step is shown to have caused the failure");
   const std::vector<Cause::Line> context = std::exchange(cause.lines, {});
   AddDifferingRows(&cause);
+  DropSharedBeginning(&cause);
   for (const absl::string_view line : absl::StrSplit(result.message, '\n')) {
     AddRows("Unusual", UnusualParts(line), &cause);
   }

@@ -170,8 +170,8 @@ std::optional<Diagnosis> FindMissedConflictIn(const Case& c, Db db) {
       cause.subject = KeyInWords(other.key);
       cause.last_right = absl::StrCat(other.Text(), ", stored at ", FormatTime(other.write->at));
       cause.step = Timed(txn.decision->at, WriteText(c.journal, *txn.decision));
-      cause.Add("Request", RequestAt(c, db, start));
-      cause.Add("It missed", RequestAt(c, db, other.ts));
+      cause.Add("Request", RequestOfTransaction(c, db, start));
+      cause.Add("It missed", RequestOfCommit(c, db, other.ts));
       return Diagnosis{std::move(cause), txn.decision};
     }
   }
@@ -235,7 +235,7 @@ std::optional<Diagnosis> FindWrongAnswer(const Case& c) {
   if (op == nullptr || !op->done || op->attempts.empty()) return Diagnosis{std::move(cause)};
   const ActorId gateway = op->attempts.back().gateway;
   cause.step = absl::StrCat("from ", FormatTime(op->invoked), " to ", FormatTime(op->completed),
-                            ", ", ActorName(gateway), " runs it for ", ActorName(op->client));
+                            ", ", ActorName(gateway), " answers it for ", ActorName(op->client));
   for (const RecordedOp& earlier : c.recording.ops()) {
     if (earlier.client != op->client || earlier.invoked >= op->invoked ||
         !absl::StartsWith(earlier.result, "ok"))
@@ -243,8 +243,8 @@ std::optional<Diagnosis> FindWrongAnswer(const Case& c) {
     cause.last_right = "the client's previous answer, at " + FormatTime(earlier.completed);
   }
   cause.Add("Rare paths", LastProbes(c.journal, [&](const RecordedMark& mark) {
-              return mark.actor == gateway && op->invoked <= mark.at && mark.at <= op->completed &&
-                     !absl::StartsWith(mark.text, "raft");
+              return (mark.actor == gateway || IsProxyActor(gateway)) && op->invoked <= mark.at &&
+                     mark.at <= op->completed && !absl::StartsWith(mark.text, "raft");
             }));
   return Diagnosis{std::move(cause)};
 }

@@ -71,10 +71,11 @@ void AddCarriers(const Case& c, const Version& version, Cause* cause) {
   size_t count = 0;
   for (const Fact& fact : c.facts) {
     const bool object = fact.kind == Fact::Kind::kObject;
+    if (fact.at < version.write->at) continue;
     if (!object && (!c.journal.source() || IsSourceActor(fact.actor) == of_source)) continue;
     const auto part = absl::c_find_if(fact.parts, [&](const Fact::Part& one) {
       return one.above < version.ts.value() && version.ts.value() <= one.through &&
-             absl::StrContains(one.text, "through");
+             (object || absl::StrContains(one.text, ".through "));
     });
     if (part == fact.parts.end() || ++count > kCarriersMax) continue;
     cause->Add(

@@ -59,7 +59,11 @@ const RecordedMark* LastMark(const Marks& marks, Duration until,
 }
 
 std::string TimedMark(const RecordedMark* mark) {
-  return mark == nullptr ? "" : Timed(mark->at, DescribeMark(*mark));
+  if (mark == nullptr) return "";
+  std::string text = DescribeMark(*mark);
+  // A planned fault begins with its time in the scenario, which is not that of the run.
+  if (absl::StartsWith(text, "at ")) text.erase(0, text.find(' ', 3) + 1);
+  return Timed(mark->at, text);
 }
 
 bool IsOperatorStep(const RecordedMark& mark) {
@@ -306,7 +310,8 @@ std::optional<Diagnosis> FindRejectedEntry(const Case& c) {
   for (const RecordedEntry& committed : c.recording.entries()) {
     if (committed.group != recorded || committed.index != index) continue;
     at = committed.at;
-    if (committed.txn != Timestamp()) cause.Add("Request", RequestAt(c, c.db, committed.txn));
+    if (committed.txn != Timestamp())
+      cause.Add("Request", RequestOfTransaction(c, c.db, committed.txn));
     break;
   }
   cause.last_right =
@@ -347,7 +352,9 @@ Diagnosis DescribeSurroundings(const Case& c) {
   Diagnosis found{{}, nullptr, end};
   Cause& cause = found.cause;
   for (size_t i = 0; i < c.failure.witness.size() && i < kOperationsShown; ++i) {
-    cause.Add("Operation", OperationText(c.recording.ops()[c.failure.witness[i]]));
+    const RecordedOp& op = c.recording.ops()[c.failure.witness[i]];
+    cause.Add("Operation", OperationText(op));
+    if (!op.done) found.context_until = c.result.virtual_time;
   }
   if (!c.failure.witness.empty()) return found;
   AddOperatorStep(c, &cause);

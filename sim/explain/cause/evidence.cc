@@ -31,6 +31,7 @@ constexpr size_t kFactsBesideWitnessMax = 6;
 constexpr size_t kSideFactsMax = 3;  // of one kind, unless they touched the main subject
 constexpr size_t kChangesMax = 3;    // of one fact
 constexpr size_t kContextFactsMax = 4;
+constexpr Duration kPlaceContextMax = Duration::Seconds(3);
 constexpr size_t kPartBytesMax = 130;
 
 struct Query {
@@ -39,6 +40,8 @@ struct Query {
   std::string topic;  // The oracle's name, which the probes and the state of its feature contain.
   Duration focus;
   Duration until;
+  // Only facts that name a subject count, not those of the topic or of a floor that passes it.
+  bool strict = false;
 
   void Add(absl::string_view text, bool of_source = false) {
     for (const Subject& subject : SubjectsIn(text, names, of_source)) {
@@ -68,10 +71,11 @@ struct Query {
       // In a state record, "node 2" is a server.
       if (subject.kind == Kind::kElement && fact.kind == Fact::Kind::kState) continue;
       const bool passed = subject.kind == Kind::kTimestamp && part.above < subject.number &&
-                          subject.number <= part.through;
+                          subject.number <= part.through &&
+                          (!strict || fact.kind == Fact::Kind::kObject);
       if (passed || absl::c_linear_search(mentioned, subject)) touched.insert(i);
     }
-    if (fact.kind != Fact::Kind::kData && absl::StrContains(part.text, " " + topic))
+    if (!strict && fact.kind != Fact::Kind::kData && absl::StrContains(part.text, " " + topic))
       touched.insert(subjects.size());
     return touched;
   }
@@ -179,9 +183,28 @@ std::optional<Duration> TimeOfTimestamp(const std::vector<Fact>& facts, const Qu
 // The last facts about the subjects, for the block. A place counts if there is no other subject.
 void AddContext(const std::vector<Fact>& facts, Query query, Duration until, Cause* cause) {
   query.focus = query.until = until;
+  query.strict = true;
   std::vector<Step> steps = Select(facts, query, kContextFactsMax);
   absl::c_stable_sort(steps, [](const Step& a, const Step& b) { return a.at < b.at; });
-  for (const Step& step : steps) cause->Add("Earlier", Timed(step.at, step.text));
+  const bool only_places = query.Numbers(Kind::kPlace).size() == query.subjects.size();
+  for (const Step& step : steps) {
+    if (!only_places || step.at + kPlaceContextMax >= until)
+      cause->Add("Earlier", Timed(step.at, step.text));
+  }
+}
+
+// For an oracle that gives no values: what its message names, as the message calls it.
+std::string SubjectText(const Query& query, absl::string_view headline) {
+  std::vector<std::string> names;
+  for (const Subject& subject : SubjectsIn(headline, query.names)) {
+    const std::string txn = absl::StrCat("transaction ", subject.number);
+    const bool is_txn = subject.kind == Kind::kTimestamp && absl::StrContains(headline, txn);
+    names.push_back(is_txn ? txn : subject.text);
+  }
+  for (const Subject& subject : query.subjects) {
+    if (names.empty() && subject.kind != Kind::kTimestamp) names.push_back(subject.text);
+  }
+  return absl::StrJoin(names, ", ");
 }
 
 // The more specific analyses come first.
@@ -239,7 +262,7 @@ Evidence FindEvidence(const Journal& journal, const Recording& recording, const 
   if (found.context_until) AddContext(facts, query, *found.context_until, &cause);
   for (const Subject& subject : query.subjects) evidence.subjects.push_back(subject.text);
   if (cause.subject.empty() && cause.observed.empty() && result.clue.observed.empty())
-    cause.subject = absl::StrJoin(evidence.subjects, ", ");
+    cause.subject = SubjectText(query, c.headline);
   const bool told = !failure.witness.empty() && !journal.source();
   evidence.steps = Select(facts, query, told ? kFactsBesideWitnessMax : kFactsMax);
   return evidence;

@@ -15,6 +15,7 @@
 #include "core/shard/shard_map.h"
 #include "core/storage/memory_kv.h"
 #include "core/storage/mvcc.h"
+#include "sim/env/trace_log.h"
 #include "sim/explain/cause/analyses.h"
 #include "sim/explain/cause/versions.h"
 #include "sim/explain/cause/wording.h"
@@ -90,7 +91,8 @@ std::optional<Diagnosis> Bisect(const Case& c, Db db, std::optional<NodeId> node
               .step = Timed(write.at, WriteText(c.journal, write))};
   for (size_t i = 0; i + 1 < wrong; ++i) {
     if (history[i]->group != write.group) continue;
-    cause.last_right = "after this: " + Timed(history[i]->at, WriteText(c.journal, *history[i]));
+    cause.last_right = absl::StrCat("the state at ", FormatTime(history[i]->at), ", after ",
+                                    WriteText(c.journal, *history[i]));
   }
   cause.Add("Afterwards", effect);
   AddStoredVersions(c, write, &cause);

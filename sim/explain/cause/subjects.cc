@@ -34,7 +34,8 @@ std::optional<Subject> SubjectAt(const Words& words, size_t i, char before, cons
   const auto at = [&words](size_t k) { return k < words.size() ? words[k] : ""; };
   const absl::string_view word = words[i];
   uint64_t n = 0;
-  const bool numbered = IsNumber(at(i + 1), "", &n);
+  // In "8 at their start nodes, 0 at their end nodes", the number does not belong to the word.
+  const bool numbered = IsNumber(at(i + 1), "", &n) && *(word.data() + word.size()) != ',';
   if ((numbered &&
        IsOneOf(word, {"node", "nodes", "relationship", "relationships", "element", "id"})) ||
       IsNumber(word, "#", &n)) {

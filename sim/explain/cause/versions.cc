@@ -64,18 +64,22 @@ std::string OperationText(const RecordedOp& op) {
                       op.done ? Brief(op.result) : "no answer");
 }
 
-std::string RequestAt(const Case& c, Db db, Timestamp ts) {
-  std::map<Timestamp, TraceEvent::Request> requests;
-  Timestamp txn = ts;
+std::string RequestOfTransaction(const Case& c, Db db, Timestamp start) {
   for (const RecordedEntry& entry : c.recording.entries()) {
-    if (IsSourceGroup(entry.group) != (db == c.journal.source())) continue;
-    if (entry.request.sequence != 0) requests.emplace(entry.txn, entry.request);
-    if (entry.commit == ts) txn = entry.txn;
+    if (entry.txn != start || entry.request.sequence == 0 ||
+        IsSourceGroup(entry.group) != (db == c.journal.source()))
+      continue;
+    for (const RecordedOp& op : c.recording.ops()) {
+      if (op.request == entry.request) return OperationText(op);
+    }
   }
-  const auto request = requests.find(txn);
-  if (request == requests.end()) return "";
-  for (const RecordedOp& op : c.recording.ops()) {
-    if (op.request == request->second) return OperationText(op);
+  return "";
+}
+
+std::string RequestOfCommit(const Case& c, Db db, Timestamp commit) {
+  for (const RecordedEntry& entry : c.recording.entries()) {
+    if (entry.commit == commit && IsSourceGroup(entry.group) == (db == c.journal.source()))
+      return RequestOfTransaction(c, db, entry.txn);
   }
   return "";
 }
@@ -101,7 +105,7 @@ Diagnosis StepOf(const Case& c, const Version* before, const Version& version) {
                                                             FormatTime(before->write->at));
   found.cause.step = Timed(write.at, WriteText(c.journal, write));
   found.cause.Add("Stores", absl::StrCat(KeyInWords(version.key), " is ", version.Text()));
-  found.cause.Add("Request", RequestAt(c, write.db, version.ts));
+  found.cause.Add("Request", RequestOfCommit(c, write.db, version.ts));
   return found;
 }
 

@@ -35,8 +35,9 @@ std::optional<uint64_t> NumberAfter(absl::string_view prefix, absl::string_view 
 std::string Timed(Duration at, absl::string_view text);
 // "client3 from 1.000000s to 1.010655s: add_integer {...} -> ok value 53".
 std::string OperationText(const RecordedOp& op);
-// The operation behind the transaction that starts or commits at `ts`. Empty if none is recorded.
-std::string RequestAt(const Case& c, Db db, Timestamp ts);
+// The operation behind a transaction. Empty if none is recorded.
+std::string RequestOfTransaction(const Case& c, Db db, Timestamp start);
+std::string RequestOfCommit(const Case& c, Db db, Timestamp commit);
 // The distinct probes with the latest hits among those that `wanted` accepts, the latest first.
 std::string LastProbes(const Journal& journal, absl::FunctionRef<bool(const RecordedMark&)> wanted);
 
