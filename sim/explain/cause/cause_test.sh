@@ -76,7 +76,8 @@ expect bank rule-T3.pipeline '^Cause: the oracle rejects the log entry' \
 
 scenario readers 'nodes 3' 'shards 3' 'duration 6s' 'think 5ms' 'workload bank clients=8'
 expect readers rule-T2.reader-waits '^Cause: a read returned the state before' \
-  '^  Subject: +node [0-9] in the read of client' '^  Last right: \(:Account' '^  Step: .* resolution'
+  '^  Subject: +node [0-9] in the read of client' '^  Last right: \(:Account' \
+  '^  Step: .* resolution'
 expect readers rule-T1.validate-writes '^Cause: transaction [0-9]+ committed although' \
   '^  Request: .* add_integer' '^  It missed: .* add_integer'
 
