@@ -299,6 +299,8 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "search" || name == "search-edges" || name == "search-rewrites" ||
       name == "search-edges-rewrites")
     return MakeSearchWorkload(FirstIdOf(index), name);
+  if (name == "ties")
+    return std::make_unique<QueriesWorkload>(FirstIdOf(index), QueriesWorkload::Variant::kTies);
   if (name == "unique") return std::make_unique<UniqueWorkload>(FirstIdOf(index));
   if (name == "webs") return MakeWebsWorkload(FirstIdOf(index));
   return nullptr;

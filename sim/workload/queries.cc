@@ -111,8 +111,10 @@ void QueriesWorkload::DrawNext(Region* region, bool only_reads, Random& rng) con
   const NaiveGraph empty;
   const KnownState known{region->place,
                          region->possible.empty() ? empty : region->possible[0].graph,
-                         region->schema, temporals_refused_};
-  asked = only_reads ? DrawWideQuestion(known, rng) : DrawWideStatement(known, rng);
+                         region->schema, temporals_refused_, ties_};
+  asked = ties_        ? DrawTiedStatement(known, only_reads, rng)
+          : only_reads ? DrawWideQuestion(known, rng)
+                       : DrawWideStatement(known, rng);
   if (!asked.command) return;
   const NaiveIndex& index = asked.command->index;
   asked.command->drops ? region->schema.BeginDrop(index.name) : region->schema.BeginCreate(index);
@@ -122,7 +124,7 @@ PlannedOp QueriesWorkload::Plan(const PlanContext& context, Random& rng) {
   Region& region = RegionOf(context.client);
   region.place.settled = Settled(region);
   DrawNext(&region, /*only_reads=*/false, rng);
-  if (!hubs_) MayAskForPaths(region.place, rng, &region.asked);
+  if (!hubs_ && !ties_) MayAskForPaths(region.place, rng, &region.asked);
   ++region.operations;
   region.place.next_k += region.asked.nodes;
   region.place.next_e += region.asked.edges;

@@ -14,6 +14,8 @@
 // The workload `reports` mostly reads with joins that are counted or grouped, which exercise the
 // operators of the read cache. It also repeats some of them with a plain plan. The workload `hubs`
 // does the same on a graph with one node of high degree (sim/statements/statement_draw_hubs.cc).
+// The workload `ties` aims statements at the edges of the rewrites that use the order of an index
+// (sim/workload/search_draw_ties.cc).
 //
 // What it does not see: races between clients (the other workloads are for
 // that); what the naive query doesn't know (sim/model/naive_query.h); ids.
@@ -35,16 +37,17 @@ namespace graphdb::sim {
 
 class QueriesWorkload final : public Workload {
  public:
-  enum class Variant : uint8_t { kBasic, kWide, kReports, kHubs };
+  enum class Variant : uint8_t { kBasic, kWide, kReports, kHubs, kTies };
 
   explicit QueriesWorkload(uint64_t first_id, Variant variant = Variant::kBasic)
       : first_(first_id),
-        wide_(variant == Variant::kWide),
+        wide_(variant == Variant::kWide || variant == Variant::kTies),
         reports_(variant == Variant::kReports),
-        hubs_(variant == Variant::kHubs) {}
+        hubs_(variant == Variant::kHubs),
+        ties_(variant == Variant::kTies) {}
 
   const char* name() const override {
-    return wide_ ? "cypher" : reports_ ? "reports" : hubs_ ? "hubs" : "queries";
+    return ties_ ? "ties" : wide_ ? "cypher" : reports_ ? "reports" : hubs_ ? "hubs" : "queries";
   }
   std::vector<v1::BatchRequest> Setup() override { return {}; }
   PlannedOp Plan(const PlanContext& context, Random& rng) override;
@@ -85,6 +88,7 @@ class QueriesWorkload final : public Workload {
   const bool wide_;
   const bool reports_;
   const bool hubs_;
+  const bool ties_;
   // Whether a write of a temporal value or a point has succeeded, and whether one has been refused
   // as by an older cluster version. After such a refusal, some node may always lag behind.
   bool temporals_stored_ = false;

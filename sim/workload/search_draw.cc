@@ -82,6 +82,7 @@ std::optional<NaiveValue> SearchDraw::Existing(const std::string& property) {
 // Mostly of a family that the property already has, so that the values of a graph are neighbors.
 NaiveValue SearchDraw::Fresh(const std::string& property) {
   if (property == "k") return NaiveValue::Of(rng_.Between(0, known_.place.next_k));
+  if (known_.ties && (property == "v" || property == "z" || property == "a")) return Tied(property);
   for (const TypedName& typed : kProperties) {
     if (typed.name == property) return draw_.DrawValue(typed.type);
   }

@@ -26,6 +26,7 @@ struct KnownState {
   const NaiveGraph& graph;
   const NaiveSchema& schema;
   bool temporals_refused = false;  // the cluster has been at a version that cannot store them
+  bool ties = false;               // "v", "z" and "a" have only a few different values
 };
 
 // Draws one statement.
@@ -37,6 +38,8 @@ class SearchDraw {
   Statement Write();
   // Creates enough nodes for several pages of a search.
   Statement Populate();
+  // Asks for the first rows or the extremes, in a way that an index serves or just fails to serve.
+  Statement ReadNearIndex();
 
  private:
   using Clauses = std::vector<NaiveClause>;
@@ -46,6 +49,7 @@ class SearchDraw {
   const NaiveGraph::Node* AnyNode();
   std::optional<NaiveValue> Existing(const std::string& property);
   NaiveValue Fresh(const std::string& property);
+  NaiveValue Tied(const std::string& property);
   NaiveValue Wanted(const std::string& property);
   NaiveValue Prefix(const std::string& property);
   NaiveValue WantedList(const std::string& property);
@@ -62,6 +66,9 @@ class SearchDraw {
   NaiveClause ReturnAggregates();
   void AddResult(Clauses* clauses);
   void AddRead(Clauses* clauses);
+  NaiveClause WideSearch();
+  NaiveClause ReturnNearlyInOrder();
+  NaiveClause ReturnNearlyExtremes();
 
   // Writes.
   Clauses CreateRows(uint64_t count);
@@ -90,5 +97,7 @@ std::optional<Statement> DrawSchemaCommand(const KnownState& known, Random& rng)
 Statement DrawWideStatement(const KnownState& known, Random& rng);
 // One that only reads, and is valid.
 Statement DrawWideQuestion(const KnownState& known, Random& rng);
+// The statements of the workload `ties`. Requires `known.ties`.
+Statement DrawTiedStatement(const KnownState& known, bool only_reads, Random& rng);
 
 }  // namespace graphdb::sim
