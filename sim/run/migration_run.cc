@@ -21,8 +21,13 @@ constexpr uint32_t kShortTxnLifePeriods = 4;
 RunOptions WithPlanApplied(RunOptions options) {
   MigrationPlan& plan = *options.migration;
   plan.seed = options.seed;
-  // The plan alone decides which requests are lost or late, because the operator's are among them.
-  options.clients.lost_ppm = options.clients.late_ppm = 0;
+  const bool has_drill = options.drill != Drill::kNone || options.epilogue != Epilogue::kNone;
+  if (has_drill && options.version == shard::kFirstClusterVersion) {
+    options.version = shard::kNewestClusterVersion;
+  }
+  if (options.backup_keep != Duration()) {
+    options.version = std::max(options.version, shard::VersionWith(&shard::Features::operations));
+  }
   if (plan.transfer != Transfer::kSnapshot) {
     options.version = std::max(options.version, shard::VersionWith(&shard::Features::migration));
   }
@@ -55,6 +60,7 @@ RunOptions SourceOptions(RunOptions options) {
   options.seed = StreamSeed(options.seed, "migration.world", 1);
   options.nodes = options.migration->source_nodes;
   options.shards = options.migration->source_shards;
+  options.plan.clear();
   return options;
 }
 

@@ -19,6 +19,7 @@
 #include "sim/run/liveness.h"
 #include "sim/run/migration_run.h"
 #include "sim/scenario/combinations.h"
+#include "sim/world/cluster_program.h"
 
 namespace graphdb::sim {
 namespace {
@@ -43,10 +44,8 @@ class Run {
       procedures_.push_back(std::make_unique<Reshaper>(deployment_));
       if (deployment_.forms_cluster()) procedures_.push_back(MakeDrill(deployment_, factory));
       procedures_.push_back(std::make_unique<LivenessCheck>(deployment_, application_.driver()));
-    } else if (options.migration->transfer == MigrationPlan::Transfer::kLive) {
-      procedures_.push_back(MakeLiveMigration(deployment_, application_, backups_, result_));
     } else {
-      procedures_.push_back(MakeStandardMigration(deployment_, application_, backups_, result_));
+      AddMigration(options, factory);
     }
     for (const auto& procedure : procedures_) activities_.push_back(procedure.get());
     activities_.insert(activities_.end(), {&application_, &backups_});
@@ -66,6 +65,20 @@ class Run {
   }
 
  private:
+  // A migration changes the members and probes for liveness itself, because the time for both
+  // depends on its steps.
+  void AddMigration(const RunOptions& options, const ProgramFactory& factory) {
+    std::unique_ptr<Activity> drill;
+    if (options.drill != Drill::kNone || options.epilogue != Epilogue::kNone) {
+      drill = MakeDrill(deployment_, factory);
+    }
+    procedures_.push_back(
+        options.migration->transfer == MigrationPlan::Transfer::kLive
+            ? MakeLiveMigration(deployment_, application_, backups_, drill.get(), result_)
+            : MakeStandardMigration(deployment_, application_, backups_, result_));
+    if (drill) procedures_.push_back(std::move(drill));
+  }
+
   bool Phases() {
     if (!All(&Activity::SetUp)) return false;
     for (Activity* activity : activities_) activity->Start();
@@ -121,7 +134,7 @@ RunResult ExecuteRun(const RunOptions& options, const ProgramFactory& factory, R
 }
 
 MigrationResult RunMigration(const RunOptions& options, RunTrace trace) {
-  return Direct(options, nullptr, std::move(trace));
+  return Direct(options, ClusterProgramFactory(), std::move(trace));
 }
 
 }  // namespace graphdb::sim

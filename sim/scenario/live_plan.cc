@@ -23,9 +23,10 @@ constexpr uint32_t kAny = ~uint32_t{0};
 
 // A fault has the name of its kind.
 constexpr absl::string_view kActionNames[] = {
-    "start",   "pause",  "resume", "throttle", "shift",  "schedule", "cutover", "rollback",
-    "dry-run", "repair", "abort",  "finalize", "wait",   "sync",     "verify",  "import",
-    "release", "occupy", "damage", "reuse",    "misuse", "",         "cut",     "lose-cluster"};
+    "start",    "pause",   "resume",       "throttle", "shift",    "schedule", "cutover",
+    "rollback", "dry-run", "repair",       "abort",    "finalize", "wait",     "sync",
+    "verify",   "import",  "release",      "occupy",   "damage",   "reuse",    "misuse",
+    "",         "cut",     "lose-cluster", "replace"};
 constexpr absl::string_view kWhoNames[] = {"source", "leader", "other",   "cluster", "proxy1",
                                            "proxy2", "proxy3", "clients", "operator"};
 
@@ -133,6 +134,10 @@ bool ParseStep(absl::string_view text, LiveStep* step) {
     const auto [from, to] = Pair(absl::StrSplit(argument, absl::MaxSplits('-', 1)));
     return ParseWho(from, &step->who) && ParseWho(to, &step->to);
   }
+  if (step->action == Action::kReplace) {
+    return ParseWho(argument, &step->who) &&
+           (step->who == Who::kLeader || step->who == Who::kOther);
+  }
   if (NumberMax(step->action) == 0) return argument.empty();
   return absl::SimpleAtoi(argument, &step->number) && step->number <= NumberMax(step->action) &&
          (step->action != Action::kSchedule || step->number > 0);
@@ -144,6 +149,8 @@ std::string StepText(const LiveStep& step) {
   std::string text(kActionNames[static_cast<size_t>(step.action)]);
   if (step.action == Action::kFault) {
     absl::StrAppend(&text, FaultName(step.fault), ":", WhoName(step.who));
+  } else if (step.action == Action::kReplace) {
+    absl::StrAppend(&text, ":", WhoName(step.who));
   } else if (step.action == Action::kCut) {
     absl::StrAppend(&text, ":", WhoName(step.who), "-", WhoName(step.to));
   } else if (NumberMax(step.action) != 0) {

@@ -51,6 +51,7 @@ struct LiveStep {
     kFault,        // `fault` strikes `who`
     kCut,          // nothing from `who` reaches the client port or the calls of `to`
     kLoseCluster,  // for good; the operator then uses `readonly disable --arbiter-lost`
+    kReplace,      // `who`, a node of the cluster, loses its disk, and `node replace` rebuilds it
   };
   enum class Who : uint8_t {
     kSource,

@@ -44,6 +44,7 @@ std::map<std::string, uint32_t*> Numbers(MigrationPlan* plan) {
           {"write_error_percent", &plan->write_error_percent},
           {"shards", &plan->shards},
           {"target_clients", &plan->target_clients},
+          {"writes", &plan->writes},
           {"node2_ms", &plan->node2_ms},
           {"node3_ms", &plan->node3_ms},
           {"lost_percent", &plan->lost_percent},
@@ -195,6 +196,7 @@ absl::Status CheckLimits(const MigrationPlan& plan) {
   if (plan.fence_restarts > 100) {
     return absl::InvalidArgumentError("plan: fence_restarts: 0 to 100");
   }
+  if (!within(plan.writes, 1, 100)) return absl::InvalidArgumentError("plan: writes: 1 to 100");
   if (plan.page == 0) return absl::InvalidArgumentError("plan: page: at least 1");
   if (plan.batch == 0) return absl::InvalidArgumentError("plan: batch: at least 1");
   for (const uint32_t percent :

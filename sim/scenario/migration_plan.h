@@ -95,6 +95,7 @@ struct MigrationPlan {
   // The cluster.
   uint32_t shards = 3;
   uint32_t target_clients = 1;
+  uint32_t writes = 15;   // that must be acknowledged after the cutover, and after a rollback
   uint32_t node2_ms = 0;  // from the start of node1
   uint32_t node3_ms = 0;
   std::vector<PlannedFault> forming;

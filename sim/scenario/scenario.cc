@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <limits>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -33,7 +34,7 @@ constexpr absl::string_view kWorkloads =
     "append bank bolt bulk contention counters cypher duplicates edges elements examples hubs "
     "identities indexes keys keys-rewrites leaves operator pace pace-handover phantoms plans "
     "protocol queries register reports rewrites ring search search-edges search-edges-rewrites "
-    "search-rewrites skew transactions turns unique webs";
+    "search-rewrites skew ties transactions turns unique webs";
 
 absl::Status TakeOption(LineReader& in, const Option& option, absl::string_view key,
                         RunOptions* options) {
@@ -108,6 +109,7 @@ class Parser {
     if (absl::StartsWith(line, "#")) return Header(number, line);
     LineReader in(file_, number, line);
     if (in.done()) return absl::OkStatus();
+    places_.emplace(in.Peek() == "when" ? "at" : in.Peek(), in.Where());
     if (in.TakeIf("at")) {
       GRAPHDB_RETURN_IF_ERROR(At(in, &scenario_.options.plan));
     } else if (in.TakeIf("when")) {
@@ -382,13 +384,18 @@ class Parser {
     if (const absl::Status status = CheckCombination(scenario_.options); !status.ok()) {
       return absl::InvalidArgumentError(absl::StrCat(file_, ":", lines, ":1: ", status.message()));
     }
-    return whole_.Check(scenario_.options);
+    GRAPHDB_RETURN_IF_ERROR(whole_.Check(scenario_.options));
+    const std::optional<IgnoredOption> ignored = FindIgnoredOption(scenario_.options);
+    if (!ignored) return absl::OkStatus();
+    return absl::InvalidArgumentError(
+        absl::StrCat(places_[ignored->directive], " would have no effect: ", ignored->reason));
   }
 
   const absl::string_view text_;
   const absl::string_view file_;
   Scenario scenario_;
   WholeFile whole_;
+  std::map<absl::string_view, std::string> places_;  // of the first line of each directive
   FaultLines faults_{scenario_.options, whole_};
 };
 

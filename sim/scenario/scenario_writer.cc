@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sim/env/buggify.h"
+#include "sim/scenario/combinations.h"
 #include "sim/scenario/option_table.h"
 #include "sim/scenario/scenario.h"
 
@@ -62,7 +63,7 @@ std::string ChoiceText(const Choice& choice) {
 }  // namespace
 
 std::string WriteScenario(const Scenario& scenario, absl::string_view rerun) {
-  const RunOptions& options = scenario.options;
+  const RunOptions options = WithoutIgnoredOptions(scenario.options);
   std::string text = absl::StrCat("# name: ", options.name, "\n# about: ", scenario.about,
                                   "\n# seed: ", options.seed, "\n");
   if (!scenario.found.empty()) absl::StrAppend(&text, "# found: ", scenario.found, "\n");

@@ -10,6 +10,7 @@
 #include "sim/workload/duplicates.h"
 #include "sim/workload/examples.h"
 #include "sim/workload/generators.h"
+#include "sim/workload/pace.h"
 
 namespace graphdb::sim {
 namespace {
@@ -56,6 +57,9 @@ std::vector<Driver::Assignment> Driver::MakeAssignments(const RunOptions& option
     }
     if (spec.name == "duplicates") {
       workload = MakeDuplicatesWorkload(FirstIdOf(index - 1), options.knobs.checks_statements);
+    }
+    if (spec.name.starts_with("pace") && options.migration) {
+      workload = MakePaceWorkload(FirstIdOf(index - 1), spec.name != "pace", /*has_limits=*/false);
     }
     GRAPHDB_CHECK(workload != nullptr) << "no workload " << spec.name;
     assignments.push_back({std::move(workload), spec.clients});

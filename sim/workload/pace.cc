@@ -40,8 +40,11 @@ constexpr Limits kLimits[kKinds] = {
 
 class PaceWorkload final : public Workload {
  public:
-  PaceWorkload(uint64_t first_id, bool handovers)
-      : first_(first_id), handovers_(handovers), label_(absl::StrCat("Paced", first_id)) {}
+  PaceWorkload(uint64_t first_id, bool handovers, bool has_limits)
+      : first_(first_id),
+        handovers_(handovers),
+        has_limits_(has_limits),
+        label_(absl::StrCat("Paced", first_id)) {}
 
   const char* name() const override { return handovers_ ? "pace-handover" : "pace"; }
   bool never_wrong() const override { return true; }
@@ -87,7 +90,7 @@ class PaceWorkload final : public Workload {
   }
 
   void Done(const PlannedOp& op, const OpOutcome& outcome) override {
-    if (violation_ || outcome.invoked < *judged_from_) return;
+    if (violation_ || !has_limits_ || outcome.invoked < *judged_from_) return;
     const Limits& limits = kLimits[op.detail];
     const Duration took = outcome.completed - outcome.invoked;
     const Duration longest = handovers_ ? kHandoverMax : Duration::Milliseconds(limits.longest_ms);
@@ -121,6 +124,7 @@ class PaceWorkload final : public Workload {
 
   const uint64_t first_;
   const bool handovers_;
+  const bool has_limits_;
   const std::string label_;
   std::optional<Duration> judged_from_;
   std::array<std::vector<Duration>, kKinds> latencies_;
@@ -129,8 +133,8 @@ class PaceWorkload final : public Workload {
 
 }  // namespace
 
-std::unique_ptr<Workload> MakePaceWorkload(uint64_t first_id, bool handovers) {
-  return std::make_unique<PaceWorkload>(first_id, handovers);
+std::unique_ptr<Workload> MakePaceWorkload(uint64_t first_id, bool handovers, bool has_limits) {
+  return std::make_unique<PaceWorkload>(first_id, handovers, has_limits);
 }
 
 }  // namespace graphdb::sim

@@ -8,7 +8,8 @@
 //
 // The limits assume the default latencies of the simulated network and disks, and the default
 // sizes of pages. The variant `pace-handover` also allows transfers of leadership, which must
-// delay a request by less than an election timeout.
+// delay a request by less than an election timeout. A migration delays requests by design, so there
+// the workload only adds its load.
 //
 // Deterministic thread only.
 #pragma once
@@ -21,6 +22,7 @@
 
 namespace graphdb::sim {
 
-std::unique_ptr<Workload> MakePaceWorkload(uint64_t first_id, bool handovers);
+std::unique_ptr<Workload> MakePaceWorkload(uint64_t first_id, bool handovers,
+                                           bool has_limits = true);
 
 }  // namespace graphdb::sim

@@ -11,6 +11,7 @@
 #include "sim/procedures/drills/restore_trial.h"
 #include "sim/procedures/drills/status_trial.h"
 #include "sim/procedures/drills/wiped_founder.h"
+#include "sim/scenario/combinations.h"
 
 namespace graphdb::sim {
 namespace {
@@ -109,22 +110,10 @@ class Drills final : public Activity {
     return true;
   }
 
-  bool Finish() override {
-    const Entry* const entry =
-        absl::c_find_if(kDrills, [this](const Entry& one) { return one.drill == options_.drill; });
-    if (entry == std::end(kDrills) || !CanBeMended()) return !deployment_.ended();
-    deployment_.SayPhase("drill");
-    Console& console = console_.emplace(deployment_, entry->oracle);
-    ReplaceDamagedNodes(console);
-    deployment_.Poll("the newest cluster version",
-                     [this] { return deployment_.observer(Side::kCluster).versions().Switched(); });
-    RegainShape(console);
-    if (console.ok() && !AwaitsOtherBackup()) entry->run(console);
-    RegainShape(console);
-    return console.ok();
-  }
+  bool Finish() override { return FollowsMigration() || RunDrill(); }
 
   bool Conclude() override {
+    if (FollowsMigration() && !RunDrill()) return false;
     for (uint32_t n = 0; n < options_.nodes; ++n) {
       if (world_.Faulty(NodeId(n))) return true;
     }
@@ -145,6 +134,25 @@ class Drills final : public Activity {
   }
 
  private:
+  bool FollowsMigration() const {
+    return deployment_.has_source() && !RunsDuringMigration(options_.drill);
+  }
+
+  bool RunDrill() {
+    const Entry* const entry =
+        absl::c_find_if(kDrills, [this](const Entry& one) { return one.drill == options_.drill; });
+    if (console_ || entry == std::end(kDrills) || !CanBeMended()) return !deployment_.ended();
+    deployment_.SayPhase("drill");
+    Console& console = console_.emplace(deployment_, entry->oracle);
+    ReplaceDamagedNodes(console);
+    deployment_.Poll("the newest cluster version",
+                     [this] { return deployment_.observer(Side::kCluster).versions().Switched(); });
+    RegainShape(console);
+    if (console.ok() && !AwaitsOtherBackup()) entry->run(console);
+    RegainShape(console);
+    return console.ok();
+  }
+
   // A cluster has one backup at a time.
   bool AwaitsOtherBackup() const {
     return options_.drill == Drill::kBackup && options_.backup_keep != Duration();

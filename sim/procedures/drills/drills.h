@@ -16,6 +16,8 @@ namespace graphdb::sim {
 // Carries out RunOptions::drill and RunOptions::epilogue on the cluster, and checks its status.
 // Finish runs the drill, so the load should continue until it returns, and no other procedure may
 // be changing the members. It leaves every shard on every node. Conclude does the rest.
+// A live migration calls Finish early, and only the first call has an effect. After any migration,
+// Conclude runs the drills that cannot run during one.
 //
 // The programs must form a cluster. Nodes with damaged disks are replaced first. There is no drill
 // if the cluster has fewer than three nodes or another lasting fault.

@@ -37,10 +37,20 @@ void Reshaper::Start() {
   if (world_.options().reshape_mean == Duration() || world_.options().nodes < kCopiesMin) {
     return world_.SetReshaping(false);
   }
+  Launch(Run());
+}
+
+void Reshaper::StartReplacing(NodeId node) {
+  if (!running_) Launch(ReplaceOnce(node));
+}
+
+void Reshaper::Launch(Task<void> task) {
   running_ = true;
-  deployment_.stepper(Side::kCluster).AddOracle([this] { return Look(); });
+  if (!std::exchange(watches_, true)) {
+    deployment_.stepper(Side::kCluster).AddOracle([this] { return Look(); });
+  }
   world_.SetReshaping(true);
-  Spawn(Run(), [this] {
+  Spawn(std::move(task), [this] {
     running_ = false;
     world_.SetReshaping(false);
   });
@@ -214,6 +224,17 @@ Task<void> Reshaper::Run() {
   co_await RegainShape();
 }
 
+Task<void> Reshaper::ReplaceOnce(NodeId node) {
+  world_.config_changes(node).clears_bootstrap = true;
+  for (;;) {  // ends when the cluster can do without the disk
+    const bool replaced = co_await Replace(node, /*from_old_copy=*/false, /*at_once=*/true);
+    if (replaced) break;
+    co_await Sleep(kPoll);
+  }
+  (void)co_await AwaitSettled();
+  while (!CanLoseADisk()) co_await Sleep(kPoll);
+}
+
 Task<bool> Reshaper::Step(bool may_destroy) {
   const uint64_t dice = rng_.Below(12);
   const NodeId node = DrawVictim();
@@ -321,7 +342,7 @@ Task<bool> Reshaper::Drain(std::string name, bool remove) {
   co_return (co_await Ask(request)).has_value();
 }
 
-Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
+Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy, bool at_once) {
   const v1::MembershipState state = co_await List();
   const v1::MemberInfo& member = state.nodes(static_cast<int>(node.value()));
   if (!IsSettled(state) || !CanLoseADisk()) co_return false;
@@ -336,7 +357,7 @@ Task<bool> Reshaper::Replace(NodeId node, bool from_old_copy) {
     co_await Sleep(kNewsSpread);
   } else {
     world_.Wipe(node);
-    co_await Sleep(rng_.UniformDuration(kNewsSpread));
+    co_await Sleep(rng_.UniformDuration(at_once ? kPoll : kNewsSpread));
   }
   v1::MembershipRequest request;
   request.mutable_replace()->set_name(member.name());

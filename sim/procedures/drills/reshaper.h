@@ -39,6 +39,9 @@ class Reshaper final : public Activity {
   // Does nothing unless RunOptions::reshape_mean is set.
   void Start() override;
   bool Finish() override;
+  // Destroys the disk of one node and replaces it, in the background. Does nothing while another
+  // change is under way.
+  void StartReplacing(NodeId node);
 
  private:
   static constexpr Duration kFinishLimit = Duration::Seconds(180);
@@ -49,14 +52,16 @@ class Reshaper final : public Activity {
   // Unset if the request was refused for good.
   using State = std::optional<v1::MembershipState>;
 
+  void Launch(Task<void> task);
   Task<void> Run();
+  Task<void> ReplaceOnce(NodeId node);
   Task<bool> Step(bool may_destroy);
   Task<void> RegainShape();
 
   Task<bool> Move(v1::MembershipState state);
   Task<bool> Balance(uint32_t factor);
   Task<bool> Drain(std::string name, bool remove);
-  Task<bool> Replace(NodeId node, bool from_old_copy);
+  Task<bool> Replace(NodeId node, bool from_old_copy, bool at_once = false);
   Task<bool> FillDisks();
   Task<void> CheckRefusalOfWrites();
   Task<void> AwaitDeletions(v1::MembershipState state);
@@ -89,6 +94,7 @@ class Reshaper final : public Activity {
   Operator operator_{deployment_};
   Random rng_;
   bool running_ = false;
+  bool watches_ = false;
   bool only_moves_ =
       false;  // no node has been drained or replaced since all replicas were in place
   std::string doing_;

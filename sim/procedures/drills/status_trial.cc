@@ -123,8 +123,10 @@ bool Fits(const v1::ClusterStatus& status, const Truth& truth, const RunOptions&
 // The fields that follow from the configs and the stores.
 bool NamesNodes(const v1::ClusterStatus& status, World& world) {
   constexpr size_t kClusterIdDigits = 32;
-  if (status.cluster_id().size() != kClusterIdDigits || status.has_read_only() ||
-      status.has_origin() || status.has_migration() ||
+  const bool shows_migration =
+      status.has_read_only() || status.has_origin() || status.has_migration();
+  if (status.cluster_id().size() != kClusterIdDigits ||
+      (shows_migration && !world.options().migration) ||
       status.cluster_version() != world.ProgramVersion(NodeId(0))) {
     return false;
   }

@@ -74,6 +74,9 @@ void DeferredSteps::Perform(const LiveStep& step) {
   const Duration until = parts_.deployment.now() + Duration::Milliseconds(step.for_ms);
   faults_until_ = std::max(faults_until_, until);
   if (step.action == Action::kLoseCluster) return LoseCluster();
+  if (step.action == Action::kReplace) {
+    return parts_.reshaper.StartReplacing(NodeId(Resolve(step.who).front().number));
+  }
   for (const Host host : Resolve(step.who)) {
     if (step.action == Action::kFault) {
       Strike(step, host);

@@ -20,15 +20,18 @@ constexpr Duration kLazyFeedPause = Duration::Seconds(2);
 constexpr Duration kFeedWayBack = Duration::Milliseconds(500);
 // With small pages on slow links, the last request takes long.
 constexpr int64_t kLastFeedRequestMs = 20'000;
+constexpr Duration kFeedSampleEvery = Duration::Milliseconds(200);
+// A follower dates its changes by a stored clock, which lags behind by up to this time.
+constexpr Duration kFeedClockLag = Duration::Seconds(3);
 
 bool HasStep(const LivePlan& plan, LiveStep::Action action) {
   return absl::c_any_of(plan.steps, [action](const LiveStep& one) { return one.action == action; });
 }
 
-bool MayLoseChanges(const MigrationPlan& migration, const RunOptions& options) {
+bool MayLoseChanges(const MigrationPlan& migration) {
   const LivePlan plan = LivePlanOf(migration);
-  return migration.hold_bytes != 0 || options.knobs.changes_seconds < NodeKnobs().changes_seconds ||
-         HasStep(plan, LiveStep::Action::kRelease) || HasStep(plan, LiveStep::Action::kLoseCluster);
+  return migration.hold_bytes != 0 || HasStep(plan, LiveStep::Action::kRelease) ||
+         HasStep(plan, LiveStep::Action::kLoseCluster);
 }
 
 }  // namespace
@@ -39,7 +42,8 @@ FeedConsumers::FeedConsumers(RemoteNetwork& network, const MigrationWatch& watch
       deployment_(network.deployment()),
       watch_(watch),
       plan_(LivePlanOf(plan)),
-      may_lose_changes_(MayLoseChanges(plan, deployment_.outside().options())),
+      may_lose_changes_(MayLoseChanges(plan)),
+      retention_(Duration::Seconds(deployment_.outside().options().knobs.changes_seconds)),
       random_(StreamSeed(deployment_.seed(), "live.feed", 0)) {
   consumers_[1].lazy = true;
 }
@@ -52,6 +56,53 @@ void FeedConsumers::Start() {
     consumer.done = !runs;
     if (runs) AskLater(consumer);
   }
+  if (runs && retention_ < Duration::Seconds(NodeKnobs().changes_seconds)) TakeSample();
+}
+
+// NOLINTBEGIN(misc-no-recursion): the sample is repeated from a timer.
+void FeedConsumers::TakeSample() {
+  const World& primary = deployment_.world(watch_.primary());
+  Timestamp issued = samples_.empty() ? Timestamp() : samples_.back().issued;
+  bool has_leader = false;
+  for (uint32_t n = 0; n < primary.options().nodes; ++n) {
+    primary.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      if (view.group != kMetaGroup || !view.is_leader) return;
+      has_leader = has_leader || view.issued != Timestamp();
+      issued = std::max(issued, view.issued);
+    });
+  }
+  // Without a leader, nobody knows what the last one has issued.
+  if (has_leader) samples_.push_back({deployment_.now(), issued});
+  const Consumer& eager = consumers_[0];
+  const Timestamp newest = checkpoints_.empty() ? Timestamp() : checkpoints_.back().log.last();
+  if (eager.logs.back().last() > newest) {
+    checkpoints_.push_back({eager.logs.back(), eager.asked_in_state});
+  }
+  if (eager.done && consumers_[1].done) return;
+  deployment_.After(kFeedSampleEvery, "feed.sample", [this] { TakeSample(); });
+}
+// NOLINTEND(misc-no-recursion)
+
+bool FeedConsumers::MayHaveExpired(Timestamp cursor, Duration margin) const {
+  Duration issued_after;
+  for (const Sample& sample : samples_) {
+    if (sample.issued < cursor) issued_after = sample.at;
+  }
+  const Duration lag = watch_.state().switches() == 0 ? Duration() : kFeedClockLag;
+  // The nodes' clocks may run fast.
+  return deployment_.now() + margin - issued_after > retention_ * 19 / 20 - lag;
+}
+
+void FeedConsumers::MayRewind(Consumer& consumer) {
+  while (!checkpoints_.empty() &&
+         MayHaveExpired(checkpoints_.front().log.last(), kFeedSampleEvery)) {
+    checkpoints_.pop_front();
+  }
+  if (checkpoints_.empty()) return;
+  const uint64_t switches = watch_.state().switches();
+  if (std::exchange(switches_seen_, switches) == switches && !random_.Chance(1, 4)) return;
+  consumer.logs.push_back(checkpoints_.front().log);
+  consumer.asked_in_state = checkpoints_.front().asked_in_state;
 }
 
 bool FeedConsumers::IsStreaming() const {
@@ -72,14 +123,18 @@ Host FeedConsumers::DrawHost(const Consumer& consumer) {
       HasStep(plan_, LiveStep::Action::kLoseCluster)) {
     return {Host::Kind::kProxy, static_cast<uint32_t>(random_.Below(plan_.proxies))};
   }
+  // A request also renews the follower's hold, which would hide that the migration does not.
+  const bool spares_follower = !samples_.empty() && watch_.state().switches() == 0;
+  const bool of_primary = random_.Chance(3, 4) || spares_follower;
   const std::vector<Host> nodes =
-      network_.NodesOf(random_.Chance(3, 4) ? watch_.primary() : OtherSide(watch_.primary()));
+      network_.NodesOf(of_primary ? watch_.primary() : OtherSide(watch_.primary()));
   return nodes[random_.Below(nodes.size())];
 }
 
 void FeedConsumers::Ask(Consumer& consumer) {
   begun_ = begun_ || plan_.feed == 1 || IsStreaming() || finishing_;
   if (!begun_) return AskLater(consumer);
+  if (consumer.lazy) MayRewind(consumer);
   FeedLog& log = consumer.logs.back();
   log.BeginStream();
   if (log.first() == Timestamp()) consumer.asked_in_state = watch_.states().size() - 1;
@@ -108,7 +163,7 @@ void FeedConsumers::Ask(Consumer& consumer) {
 }
 
 std::string FeedConsumers::WhyItContinues(const Consumer& consumer) const {
-  if (may_lose_changes_) return "";
+  if (may_lose_changes_ || MayHaveExpired(consumer.logs.back().last())) return "";
   const std::vector<v1::LiveState>& states = watch_.states();
   const uint64_t cursor = consumer.logs.back().last().value();
   uint64_t streamed_from = 0;  // the latest timestamp at which a follower's graph was copied
@@ -124,7 +179,9 @@ std::string FeedConsumers::WhyItContinues(const Consumer& consumer) const {
     warned = warned || (done.has_feed_loss() && (from == 0 || cursor < from));
   }
   if (cursor >= streamed_from) {
-    return absl::StrCat("the follower has streamed every commit above ", streamed_from);
+    return absl::StrCat(
+        "it is within the retention, and the follower has streamed every commit above ",
+        streamed_from);
   }
   return warned ? "" : "no switch has warned of that";
 }

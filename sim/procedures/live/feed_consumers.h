@@ -5,8 +5,10 @@
 //   - Each receives what FeedLog demands, against the versions that the primaries have committed.
 //     It catches up in the end.
 //   - A cursor is refused only if it is older than a copy of the graph to a follower, and a switch
-//     has warned of it; or if the plan releases a hold, exhausts a budget or loses the cluster.
-//     The consumer then begins again at `now`.
+//     has warned of it; if it is older than the retention; or if the plan releases a hold, exhausts
+//     a budget or loses the cluster. The consumer then begins again at `now`.
+//   - With a short retention, the lazy consumer often returns to the oldest cursor of the eager one
+//     that must still be valid, and always does so after a switch.
 //   - No proxy passes a side's refusal on, and no error blames an import or a recovery.
 //
 // Deterministic thread only.
@@ -15,6 +17,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -43,6 +46,20 @@ class FeedConsumers {
     bool done = false;
   };
 
+  // What a consumer needs to continue from an earlier cursor.
+  struct Checkpoint {
+    FeedLog log;
+    size_t asked_in_state = 0;
+  };
+  struct Sample {
+    Duration at;
+    Timestamp issued;  // every greater timestamp was issued later
+  };
+
+  void TakeSample();
+  // Whether the cursor may be older than the retention, `margin` from now.
+  bool MayHaveExpired(Timestamp cursor, Duration margin = Duration()) const;
+  void MayRewind(Consumer& consumer);
   void AskLater(Consumer& consumer);
   void Ask(Consumer& consumer);
   Host DrawHost(const Consumer& consumer);
@@ -56,7 +73,12 @@ class FeedConsumers {
   const MigrationWatch& watch_;
   const LivePlan plan_;
   const bool may_lose_changes_;
+  const Duration retention_;
   Random random_;
+  // These three are used only with a short retention.
+  std::vector<Sample> samples_;
+  std::deque<Checkpoint> checkpoints_;
+  uint64_t switches_seen_ = 0;
   std::array<Consumer, 2> consumers_;
   bool begun_ = false;
   bool finishing_ = false;

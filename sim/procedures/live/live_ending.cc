@@ -24,8 +24,9 @@ constexpr size_t kNodesPerRead = 14;
 
 class Ending {
  public:
-  explicit Ending(LiveParts& parts)
+  explicit Ending(LiveParts& parts, Activity* drill = nullptr)
       : parts_(parts),
+        drill_(drill),
         deployment_(parts.deployment),
         watch_(parts.watch),
         terminals_(parts.terminals) {}
@@ -49,6 +50,7 @@ class Ending {
   bool CheckDelta(const LedgerGraph& graph);
 
   LiveParts& parts_;
+  Activity* drill_;  // null once it has run
   Deployment& deployment_;
   MigrationWatch& watch_;
   Terminals& terminals_;
@@ -72,7 +74,7 @@ bool Ending::Run() {
 
 bool Ending::CheckHistory(LedgerGraph* graph) {
   if (!deployment_.Check(Side::kCluster, parts_.history.Check(graph))) return false;
-  if (parts_.application.empty()) return true;
+  if (!parts_.history.has_other_clients()) return true;
   CollectWatch::Versions versions = deployment_.written(Side::kSource);
   for (const auto& version : deployment_.written(Side::kCluster)) versions.insert(version);
   AddVersions(versions, [this](Timestamp ts) { return parts_.history.IsOfOtherClient(ts); }, graph);
@@ -107,7 +109,12 @@ bool Ending::DriveToTheEnd() {
   if (!deployment_.Until("the second terminal", quiet)) return false;
   // A `start` that has outlived its call may still begin another migration.
   if (HasEnded(watch_.state()) && !deployment_.For(Duration::Seconds(1))) return false;
-  for (int commands = 0; !HasEnded(watch_.state()); ++commands) {
+  // A drill needs a cluster that serves, so an aborted migration is then started again.
+  const auto is_over = [this] {
+    return drill_ == nullptr ? HasEnded(watch_.state())
+                             : watch_.state().phase() == v1::MIGRATION_FINALIZED;
+  };
+  for (int commands = 0; !is_over(); ++commands) {
     if (commands == kCommandsMax) {
       const std::optional<v1::MigrationStatus> status = terminals_.Status();
       return status &&
@@ -124,7 +131,7 @@ bool Ending::DriveToTheEnd() {
 
 void Ending::TakeNextStep() {
   const v1::LiveState& state = watch_.state();
-  if (state.phase() == v1::MIGRATION_NONE) {
+  if (state.phase() == v1::MIGRATION_NONE || state.phase() == v1::MIGRATION_ABORTED) {
     VacateCluster(parts_);
     terminals_.Command(Action::kStart);
     deployment_.For(kPause);
@@ -141,6 +148,12 @@ void Ending::TakeNextStep() {
     if (!Verify(parts_)) deployment_.For(kPause);
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
+  } else if (drill_ != nullptr) {
+    if (state.cluster_is_primary()) {
+      std::exchange(drill_, nullptr)->Finish();
+    } else {
+      terminals_.Command(Action::kCutover);
+    }
   } else if (inspects_ && !state.cluster_is_primary() && !std::exchange(reads_inspected_, true)) {
     if (!StopClients() || !InspectShiftedReads(parts_)) return;
     parts_.clients.Start();
@@ -339,7 +352,7 @@ bool Ending::CheckDelta(const LedgerGraph& graph) {
 
 }  // namespace
 
-bool EndMigration(LiveParts& parts) { return Ending(parts).Run(); }
+bool EndMigration(LiveParts& parts, Activity* drill) { return Ending(parts, drill).Run(); }
 bool CheckMigration(LiveParts& parts) { return Ending(parts).Check(); }
 
 }  // namespace graphdb::sim

@@ -9,7 +9,8 @@
 namespace graphdb::sim {
 
 // These return false if the run has ended with a verdict.
-bool EndMigration(LiveParts& parts);
+// A drill, if there is one, runs while the cluster is the primary and the source follows it.
+bool EndMigration(LiveParts& parts, Activity* drill);
 bool CheckMigration(LiveParts& parts);
 
 }  // namespace graphdb::sim

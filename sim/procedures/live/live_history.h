@@ -72,6 +72,7 @@ class LiveHistory {
   Timestamp newest_commit() const { return newest_commit_; }
   // Other clients write elements of their own. Each of their requests commits at most once.
   void AllowOtherClients() { has_others_ = true; }
+  bool has_other_clients() const { return has_others_; }
   bool IsOfOtherClient(Timestamp commit) const { return other_commits_.contains(commit); }
 
   // The cluster is lost for good. From now on a write that it committed may commit again.

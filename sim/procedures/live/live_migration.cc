@@ -11,6 +11,8 @@
 #include "sim/procedures/live/operator_tasks.h"
 #include "sim/procedures/live/stray_proxy.h"
 #include "sim/procedures/live/switch_backups.h"
+#include "sim/procedures/migration/ordinary_steps.h"
+#include "sim/scenario/combinations.h"
 
 namespace graphdb::sim {
 namespace {
@@ -53,12 +55,16 @@ void PerformStep(const LiveStep& step, LiveParts& parts, DeferredSteps& deferred
 
 class LiveMigration final : public Activity {
  public:
-  LiveMigration(Deployment& deployment, Application& application, Backups& backups,
+  LiveMigration(Deployment& deployment, Application& application, Backups& backups, Activity* drill,
                 MigrationResult& result)
       : deployment_(deployment),
         backups_(backups),
+        drill_(RunsDuringMigration(options_.drill) && options_.drill != Drill::kNone ? drill
+                                                                                     : nullptr),
         result_(result),
-        parts_(deployment, application) {}
+        parts_(deployment, application) {
+    if (drill != nullptr) parts_.history.AllowOtherClients();
+  }
 
   bool SetUp() override {
     if (!deployment_.Form() || !AddUsers(deployment_, Side::kSource) ||
@@ -79,8 +85,8 @@ class LiveMigration final : public Activity {
     parts_.clients.Start();
     parts_.schema.Start();
     parts_.feed.Start();
-    // The members of a cluster that is gone cannot be changed.
-    if (!Plans(Action::kLoseCluster)) parts_.reshaper.Start();
+    parts_.reshaper.Start();
+    faults_.Start();
     parts_.clients.Hurry();
   }
 
@@ -96,13 +102,17 @@ class LiveMigration final : public Activity {
       PerformStep(step, parts_, deferred_);
     }
     result_.steps_not_reached = deferred_.waiting();
-    return deployment_.Until("the faults to end",
-                             [this] { return deployment_.now() >= deferred_.faults_until(); });
+    return faults_.AwaitLast() && deployment_.Until("the faults to end", [this] {
+      return deployment_.now() >= deferred_.faults_until();
+    });
   }
 
   bool Finish() override {
     parts_.proxies.StartAll();
-    if (!parts_.reshaper.Finish() || !EndMigration(parts_) || !both_backups_.Finish()) return false;
+    if (!parts_.reshaper.Finish() || !ProbeProxies() || !EndMigration(parts_, drill_) ||
+        !both_backups_.Finish()) {
+      return false;
+    }
     if (parts_.application.empty() && !backups_.wanted()) return true;
     backups_.StartOn(deployment_.primary());
     parts_.application.Start();
@@ -119,6 +129,15 @@ class LiveMigration final : public Activity {
   }
 
  private:
+  // Without the cluster, the source may stay fenced until the operator steps in.
+  bool ProbeProxies() {
+    const auto write = [this](const v1::BatchRequest& batch, uint32_t proxy) {
+      return parts_.clients.Require(batch, /*write=*/true, {Host::Kind::kProxy, proxy});
+    };
+    return parts_.terminals.cluster_lost() ||
+           ProbeLiveness(deployment_, parts_.plan.proxies, write);
+  }
+
   bool Plans(Action action) const {
     return absl::c_any_of(parts_.plan.steps,
                           [action](const LiveStep& step) { return step.action == action; });
@@ -135,10 +154,13 @@ class LiveMigration final : public Activity {
   }
 
   Deployment& deployment_;
+  const RunOptions& options_ = deployment_.outside().options();
   Backups& backups_;
+  Activity* const drill_;  // null unless a drill runs before the migration ends
   MigrationResult& result_;
   LiveParts parts_;
   DeferredSteps deferred_{parts_};
+  ScenarioFaults faults_{deployment_};
   StrayProxy stray_{deployment_, parts_.network};
   SwitchBackups both_backups_{deployment_, parts_.terminals, parts_.watch, parts_.history};
 };
@@ -146,8 +168,9 @@ class LiveMigration final : public Activity {
 }  // namespace
 
 std::unique_ptr<Activity> MakeLiveMigration(Deployment& deployment, Application& application,
-                                            Backups& backups, MigrationResult& result) {
-  return std::make_unique<LiveMigration>(deployment, application, backups, result);
+                                            Backups& backups, Activity* drill,
+                                            MigrationResult& result) {
+  return std::make_unique<LiveMigration>(deployment, application, backups, drill, result);
 }
 
 }  // namespace graphdb::sim

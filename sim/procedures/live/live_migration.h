@@ -15,8 +15,9 @@
 
 namespace graphdb::sim {
 
-// All arguments outlive the activity.
+// All arguments outlive the activity. `drill` is the activity of MakeDrill, or null.
 std::unique_ptr<Activity> MakeLiveMigration(Deployment& deployment, Application& application,
-                                            Backups& backups, MigrationResult& result);
+                                            Backups& backups, Activity* drill,
+                                            MigrationResult& result);
 
 }  // namespace graphdb::sim

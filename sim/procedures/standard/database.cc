@@ -184,6 +184,20 @@ bool Database::TakeWrites(uint64_t count) {
          StopClients();
 }
 
+bool Database::InsistOnWrite(const v1::BatchRequest& batch, NodeId gateway) {
+  for (uint32_t attempt = 1;; ++attempt) {
+    std::optional<OpOutcome> outcome;
+    clients_.Write(batch, gateway, [&](OpOutcome done) { outcome = std::move(done); });
+    if (!Until("the answer to a write", [&] { return outcome.has_value(); })) return false;
+    if (outcome->outcome == Outcome::kOk) return true;
+    if (attempt == kAttemptsMax) {
+      return Check(Mismatch("liveness", absl::StrCat("a write through ", NodeName(gateway)), "OK",
+                            v1::ErrorReason_Name(outcome->reason)));
+    }
+    if (!For(kOperatorPause)) return false;
+  }
+}
+
 bool Database::StopClients() {
   clients_.Stop();
   if (!Until("the clients' last answers", [&] { return clients_.idle(); })) return false;
@@ -193,7 +207,8 @@ bool Database::StopClients() {
 
 std::optional<LedgerGraph> Database::GraphAt(Timestamp at) {
   std::optional<LedgerGraph> graph = LedgerAt(at);
-  if (!graph || world().options().workloads.empty()) return graph;
+  const RunOptions& options = world().options();
+  if (!graph || (options.workloads.empty() && options.drill == Drill::kNone)) return graph;
   const auto takes = [&](Timestamp ts) {
     return ts > base_at_ && ts <= at && !clients_.ledger().Has(ts);
   };

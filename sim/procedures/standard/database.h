@@ -76,6 +76,8 @@ class Database {
   bool WaitForNewestVersion();
   // Runs the clients until `count` more transactions are acknowledged, and stops them.
   bool TakeWrites(uint64_t count);
+  // Repeats the write on one node until it is acknowledged.
+  bool InsistOnWrite(const v1::BatchRequest& batch, NodeId gateway);
   // Stops the clients and waits until each knows the outcome of its last transaction.
   bool StopClients();
   // The ledger's graph, with the elements of the workloads. Requires stopped clients.

@@ -20,7 +20,6 @@ using Transfer = MigrationPlan::Transfer;
 // Clients keep writing for this long after a step, while its faults play out.
 constexpr Duration kAfterStep = Duration::Milliseconds(300);
 constexpr int kDeletesPerBatch = 25;
-constexpr uint64_t kWritesAfterRollback = 15;
 // A snapshot whose hold ends under load is repeated so often before the load is stopped.
 constexpr int kSnapshotsUnderLoad = 3;
 
@@ -343,7 +342,7 @@ bool Source::RollBack() {
   database_.Begin("rollback: readonly disable", plan_.rollback_faults);
   return database_.SetReadOnly(false) &&
          database_.CheckReads(files_.back().graph, "after the rollback") &&
-         database_.TakeWrites(kWritesAfterRollback);
+         database_.TakeWrites(plan_.writes);
 }
 
 std::optional<MigrationFile> Source::Export() {

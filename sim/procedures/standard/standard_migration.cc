@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "sim/procedures/drills/reshaper.h"
+#include "sim/procedures/migration/ordinary_steps.h"
 #include "sim/procedures/standard/comparison_step.h"
 #include "sim/procedures/standard/target.h"
 
@@ -32,18 +34,32 @@ class StandardMigration final : public Activity {
   bool Perform() override {
     if (!source_.TakeFiles()) return false;
     const std::optional<LedgerGraph> own = source_.database().LedgerAt(source_.files().back().to);
-    if (!own || !target_.emplace(deployment_, source_, *own, result_).Receive()) return false;
+    const auto on_formed = [this] {
+      faults_.Start();
+      reshaper_.Start();
+    };
+    if (!own || !target_.emplace(deployment_, source_, *own, result_).Receive(on_formed))
+      return false;
     const bool type1 = plan_.transfer == MigrationPlan::Transfer::kSnapshot;
     if (!(type1 ? target_->CutOver() : CompareAndSwitch())) return false;
     if (type1 || !plan_.rollback) {
       deployment_.set_primary(Side::kCluster);
       application_.driver().ConnectTo(Gateways(deployment_.world(Side::kCluster)));
     }
-    if (application_.empty() && !backups_.wanted()) return true;
+    if (application_.empty() && !backups_.wanted()) return faults_.AwaitLast();
     deployment_.SayPhase("the application continues");
     application_.Start();
     backups_.StartOn(deployment_.primary());
-    return deployment_.For(deployment_.outside().options().duration);
+    return deployment_.For(deployment_.outside().options().duration) && faults_.AwaitLast();
+  }
+
+  bool Finish() override {
+    Database& primary =
+        deployment_.primary() == Side::kSource ? source_.database() : target_->database();
+    const auto write = [&primary](const v1::BatchRequest& batch, uint32_t node) {
+      return primary.InsistOnWrite(batch, NodeId(node));
+    };
+    return reshaper_.Finish() && ProbeLiveness(deployment_, primary.world().options().nodes, write);
   }
 
   bool Check() override {
@@ -84,6 +100,8 @@ class StandardMigration final : public Activity {
   const MigrationPlan& plan_ = *deployment_.outside().options().migration;
   Source source_{deployment_, application_, result_};
   std::optional<Target> target_;
+  ScenarioFaults faults_{deployment_};
+  Reshaper reshaper_{deployment_};
 };
 
 }  // namespace

@@ -18,7 +18,6 @@ using Transfer = MigrationPlan::Transfer;
 
 // The faults of the forming cluster have this long to happen.
 constexpr Duration kForming = Duration::Seconds(6);
-constexpr uint64_t kWritesAfterCutover = 15;
 constexpr size_t kWritesCheckedMax = 60;
 
 FaultAction StartAt(uint32_t ms, NodeId node) {
@@ -48,17 +47,21 @@ Target::Target(Deployment& deployment, const Source& source, const LedgerGraph& 
   deployment.SetPrograms(Side::kCluster, std::bind_front(&Restorer::Make, &restorer_));
 }
 
-bool Target::Receive() {
+bool Target::Receive(absl::FunctionRef<void()> on_formed) {
   const size_t files = source_.files().size();
   const size_t restored = plan_.transfer == Transfer::kImport          ? 0
                           : plan_.transfer == Transfer::kRestoreImport ? 1
                                                                        : files;
   if (!RestoreFiles(restored) || !Form()) return false;
   if (restored > 0 && !CheckDefinitions(source_.files()[restored - 1])) return false;
-  if (plan_.transfer == Transfer::kSnapshot) return true;
+  if (plan_.transfer == Transfer::kSnapshot) {
+    on_formed();
+    return true;
+  }
   if (!database_.WaitForNewestVersion()) return false;
   // A restore brings the users, and an import does not.
   if (restored == 0 && !AddUsers(database_.deployment(), Side::kCluster)) return false;
+  on_formed();
   if (restored < files && !CreateOwnDefinitions(source_.files()[restored])) return false;
   if (plan_.read_only_first) {
     database_.Begin("readonly enable on the cluster");
@@ -83,7 +86,9 @@ bool Target::Form() {
   restorer_.Finish();
   database_.Begin("the cluster forms", plan_.forming);
   database_.Start(NodeId(0));
-  database_.world().Play({StartAt(plan_.node2_ms, NodeId(1)), StartAt(plan_.node3_ms, NodeId(2))});
+  FaultPlan starts = {StartAt(plan_.node2_ms, NodeId(1)), StartAt(plan_.node3_ms, NodeId(2))};
+  starts.resize(database_.world().options().nodes - 1);
+  database_.world().Play(starts);
   // In Type 1 the clients do not wait for the operator.
   if (plan_.transfer == Transfer::kSnapshot) database_.clients().Start();
   uint32_t last_ms = std::max(plan_.node2_ms, plan_.node3_ms);
@@ -253,7 +258,7 @@ bool Target::CutOver() {
   database_.Begin("cutover", plan_.cutover_faults);
   const bool read_only = plan_.read_only_first && plan_.transfer != Transfer::kSnapshot;
   if (read_only && !database_.SetReadOnly(false)) return false;
-  if (!database_.TakeWrites(kWritesAfterCutover)) return false;
+  if (!database_.TakeWrites(plan_.writes)) return false;
   const GraphClients& clients = database_.clients();
   const MigrationFile& last = source_.files().back();
   if (clients.first() <= last.to) {

@@ -12,6 +12,7 @@
 #include <set>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "sim/procedures/migration/migration_result.h"
@@ -29,7 +30,8 @@ class Target {
          MigrationResult& result);
 
   // Starts the cluster and gives it the source's files in the way that the plan names.
-  bool Receive();
+  // `on_formed` is called when the cluster is healthy, before any import.
+  bool Receive(absl::FunctionRef<void()> on_formed);
   // Imports a full copy of the source with --force-consistency.
   bool Repair(const MigrationFile& file);
   // Lets clients write, and checks that their timestamps and ids continue above the source's.
