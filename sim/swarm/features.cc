@@ -1,5 +1,7 @@
 #include "sim/swarm/features.h"
 
+#include <algorithm>
+
 #include "sim/swarm/swarm.h"
 #include "sim/swarm/swarm_draw.h"
 #include "sim/swarm/swarm_forever.h"
@@ -115,6 +117,15 @@ constexpr Feature Migration(const char* name, uint32_t share, uint32_t cost_ms, 
   return feature;
 }
 
+// A short migration, which has faults in one phase only (swarm_phases.cc). Random statements would
+// cost more than the phase, so they cross only the long migrations.
+constexpr Feature Phase(const char* name, uint32_t share, uint32_t cost_ms, int64_t span_ms,
+                        DrawFunction draw) {
+  Feature feature = With(0, kModelled, Migration(name, share, cost_ms, draw));
+  feature.span_ms = span_ms;
+  return feature;
+}
+
 constexpr Feature OnNodes(uint32_t nodes_min, Feature feature) {
   feature.nodes_min = nodes_min;
   return feature;
@@ -176,7 +187,7 @@ void DrawHealth(Random& rng, RunOptions* options) {
 void DrawOutage(Random&, RunOptions* options) {
   options->drill = Drill::kOutage;
   options->nodes = 5;
-  options->shards = 3;
+  options->shards = std::max(options->shards, 3u);  // the plan of faults may name any of them
 }
 
 void DrawCopies(Random&, RunOptions* options) {
@@ -220,80 +231,81 @@ constexpr Feature WithOwnBackup(const char* name, uint32_t share, uint32_t cost_
 
 // Cheap features come first. The features of a run are drawn in this order.
 constexpr Feature kFeatures[] = {
-    Batches("register", 10, 9, 3),
-    Batches("append", 21, 10, 3),
-    Batches("bank", 18, 11, 3),
-    Batches("skew", 16, 12, 3),
-    Batches("edges", 18, 12, 3),
-    Drawing(&DrawLongPrepares, Batches("webs", 15, 16, 4)),
-    Batches("leaves", 13, 11, 2),
-    Batches("elements", 18, 14, 2),
-    Batches("bolt", 33, 13, 2),
-    Batches("operator", 10, 12, 1),
-    With(kLowLimits, kModelled, Drawing(&DrawLimits, Batches("bulk", 10, 11, 1))),
-    Statements("ring", 4, 26, 2, 50, 400),
-    Statements("unique", 6, 26, 5, 50, 300),
-    With(0, kProcedure, Statements("protocol", 15, 19, 2, 24, 400)),
-    Statements("cypher", 40, 35, 2, 40, 400),
-    Statements("reports", 15, 34, 2, 40, 400),
-    Statements("hubs", 20, 33, 1, 30, 400),
-    With(0, kOldVersion, Statements("identities", 30, 48, 1, 60, 400)),
-    With(0, kOldVersion, Statements("plans", 60, 26, 1, 4, 400)),
-    Statements("transactions", 20, 50, 3, 50, 700),
-    With(0, kProcedure, Statements("counters", 25, 45, 5, 50, 700)),
-    Drawing(&DrawRewrites, Statements("rewrites", 30, 44, 2, 30, 1'000)),
-    Drawing(&DrawSearchPages, Statements("indexes", 25, 46, 4, 70, 1'500)),
-    Statements("phantoms", 15, 55, 4, 60, 1'500),
-    Drawing(&DrawDuplicates, Statements("keys", 20, 51, 4, 70, 1'500)),
-    Drawing(&DrawShardSearches, Statements("search", 20, 57, 4, 60, 1'500)),
-    Drawing(&DrawShardSearches, Statements("search-edges", 15, 71, 4, 60, 1'500)),
+    Batches("register", 6, 9, 3),
+    Batches("append", 12, 10, 3),
+    Batches("bank", 10, 11, 3),
+    Batches("skew", 9, 12, 3),
+    Batches("edges", 10, 12, 3),
+    Drawing(&DrawLongPrepares, Batches("webs", 9, 16, 4)),
+    Batches("leaves", 7, 11, 2),
+    Batches("elements", 10, 14, 2),
+    Batches("bolt", 19, 13, 2),
+    Batches("operator", 6, 12, 1),
+    With(kLowLimits, kModelled, Drawing(&DrawLimits, Batches("bulk", 6, 11, 1))),
+    Statements("ring", 2, 26, 2, 50, 400),
+    Statements("unique", 3, 26, 5, 50, 300),
+    With(0, kProcedure, Statements("protocol", 9, 19, 2, 24, 400)),
+    Statements("cypher", 23, 35, 2, 40, 400),
+    Statements("reports", 9, 34, 2, 40, 400),
+    Statements("hubs", 11, 33, 1, 30, 400),
+    With(0, kOldVersion, Drawing(&DrawTies, Statements("ties", 8, 20, 1, 30, 400))),
+    With(0, kOldVersion, Statements("identities", 17, 48, 1, 60, 400)),
+    With(0, kOldVersion, Statements("plans", 34, 26, 1, 4, 400)),
+    Statements("transactions", 11, 50, 3, 50, 700),
+    With(0, kProcedure, Statements("counters", 14, 45, 5, 50, 700)),
+    Drawing(&DrawRewrites, Statements("rewrites", 17, 44, 2, 30, 1'000)),
+    Drawing(&DrawSearchPages, Statements("indexes", 14, 46, 4, 70, 1'500)),
+    Statements("phantoms", 9, 55, 4, 60, 1'500),
+    Drawing(&DrawDuplicates, Statements("keys", 11, 51, 4, 70, 1'500)),
+    Drawing(&DrawShardSearches, Statements("search", 11, 57, 4, 60, 1'500)),
+    Drawing(&DrawShardSearches, Statements("search-edges", 9, 71, 4, 60, 1'500)),
 
-    Setting("read-cache", 40, 43, 600, "cypher reports hubs transactions identities plans",
+    Setting("read-cache", 23, 43, 600, "cypher reports hubs transactions identities plans",
             "image. query.ran_in", &DrawReadCache),
-    Setting("pieces", 10, 29, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
+    Setting("pieces", 6, 29, 600, kTransactions, "txn.cut_into_pieces", &DrawPieces),
     With(0, kProcedure,
-         Setting("workers", 20, 30, 600, "edges webs leaves ring transactions bank",
+         Setting("workers", 11, 30, 600, "edges webs leaves ring transactions bank",
                  "txn.read_on_worker", &DrawSlowWorkers)),
-    Setting("steps", 10, 24, 800, kTransactions, "txn.step", &DrawSteps),
-    With(0, kOldVersion, Setting("users", 4, 40, 400, "bolt cypher", "", &SetUsers)),
-    Setting("retries", 15, 29, 2'500, kTransactions, "", &DrawRetries),
+    Setting("steps", 6, 24, 800, kTransactions, "txn.step", &DrawSteps),
+    With(0, kOldVersion, Setting("users", 2, 40, 400, "bolt cypher", "", &SetUsers)),
+    Setting("retries", 9, 29, 2'500, kTransactions, "", &DrawRetries),
     // A new leader counts the retention from its election, so this needs a long run.
     With(0, kKeepsPast,
-         Setting("collection", 20, 60, 8'000, "edges leaves elements indexes",
+         Setting("collection", 11, 60, 8'000, "edges leaves elements indexes",
                  "shard.versions_collected", &DrawShortRetention)),
     With(0, kOldVersion,
-         Setting("history", 45, 63, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
+         Setting("history", 26, 63, 2'200, "bank elements edges indexes", "backup.", &DrawBackup)),
     // A lasting fault of an engine would be found, and the node would then lead nothing.
     OnNodes(3, With(0, kLosesNode,
-                    Setting("scrub", 15, 45, 2'500, kTransactions, "scrub.", &DrawScrubPeriod))),
-    With(kPlanned, 0, Setting("schema-races", 25, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
+                    Setting("scrub", 9, 45, 2'500, kTransactions, "scrub.", &DrawScrubPeriod))),
+    With(kPlanned, 0, Setting("schema-races", 14, 59, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
     With(kPlanned, 0,
-         Setting("builds", 25, 70, 3'000, kSchemas, "shard.index_part_ingested", &DrawBuilds)),
+         Setting("builds", 14, 70, 3'000, kSchemas, "shard.index_part_ingested", &DrawBuilds)),
     OnNodes(3, With(kPlanned | kOldVersion, kOldVersion,
-                    Setting("builds-upgrade", 12, 90, 6'000, kSchemas, "upgrade",
+                    Setting("builds-upgrade", 7, 90, 6'000, kSchemas, "upgrade",
                             &DrawBuildsInUpgrade))),
 
-    OnNodes(1, Faults("power", 15, 20, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
-    Faults("crashes", 25, 53, 4'000, "crash", &DrawKinds<kCrash>),
-    Faults("partitions", 25, 46, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
-    Faults("handovers", 20, 48, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
+    OnNodes(1, Faults("power", 9, 20, 3'000, "crash sim_disk. world.crash", &DrawPowerLosses)),
+    Faults("crashes", 14, 53, 4'000, "crash", &DrawKinds<kCrash>),
+    Faults("partitions", 14, 46, 4'000, "partition cut clog", &DrawKinds<kPartition, kCut, kClog>),
+    Faults("handovers", 11, 48, 2'500, "transfer drain", &DrawKinds<kTransfer, kTransfer, kDrain>),
     With(kKeepsPast, kOldVersion,
-         Faults("times", 12, 48, 1'500, "transfer crash", &DrawMetaChanges)),
-    Faults("stalls", 15, 52, 4'000, "pause slow step",
+         Faults("times", 7, 48, 1'500, "transfer crash", &DrawMetaChanges)),
+    Faults("stalls", 9, 52, 4'000, "pause slow step",
            &DrawKinds<kPause, kSlowLink, kSlowDisk, kStepWall>),
     Faults(
         "gray", 20, 60, 7'000, "stall- lose-",
         &DrawKinds<kStallDisk, kStallEngine, kLoseLarge, kLoseLarge, kLoseUrgent, kLoseOrdinary>),
-    Faults("network", 15, 47, 2'500, "", &DrawBadNetwork),
-    Faults("devices", 15, 43, 3'000, "", &DrawBadDevices),
-    Faults("sequences", 45, 54, 5'000, "", &DrawSequence),
-    With(kFounding, 0, Faults("founding", 15, 47, 2'000, "", &DrawFounding)),
-    With(kFounding, kPlanned | kProcedure, Faults("mistakes", 10, 36, 400, "", &DrawMistake)),
-    With(kLosesNode, kLosesNode, Faults("damage", 15, 43, 4'000, "", &DrawDamage)),
-    With(kLosesNode, kLosesNode, Faults("minority", 15, 46, 3'000, "", &DrawForever)),
-    With(kOldVersion, 0, Faults("upgrade", 25, 66, 6'000, "upgrade", &DrawQuickUpgrade)),
+    Faults("network", 9, 47, 2'500, "", &DrawBadNetwork),
+    Faults("devices", 9, 43, 3'000, "", &DrawBadDevices),
+    Faults("sequences", 26, 54, 5'000, "", &DrawSequence),
+    With(kFounding, 0, Faults("founding", 9, 47, 2'000, "", &DrawFounding)),
+    With(kFounding, kPlanned | kProcedure, Faults("mistakes", 6, 36, 400, "", &DrawMistake)),
+    With(kLosesNode, kLosesNode, Faults("damage", 9, 43, 4'000, "", &DrawDamage)),
+    With(kLosesNode, kLosesNode, Faults("minority", 9, 46, 3'000, "", &DrawForever)),
+    With(kOldVersion, 0, Faults("upgrade", 14, 66, 6'000, "upgrade", &DrawQuickUpgrade)),
     With(0, kOldVersion | kLosesNode | kFounding | kProcedure,
-         Faults("reshape", 30, 93, 4'000, "reshaper.", &DrawReshaper)),
+         Faults("reshape", 17, 93, 4'000, "reshaper.", &DrawReshaper)),
 
     OnNodes(1, Procedure("restore", 8, 52, 0, "run.restored", &SetEpilogue<Epilogue::kRestore>)),
     OnNodes(1, Procedure("copies", 45, 143, 0, "run.imported", &DrawCopies)),
@@ -332,11 +344,18 @@ constexpr Feature kFeatures[] = {
     WithOwnBackup<Drill::kNodeCopy>("drill-node-copy", 10, 110, "drill.node_copied"),
     WithOwnBackup<Drill::kMovedCopy>("drill-moved-copy", 22, 270, "drill.database_copied"),
     WithOwnBackup<Drill::kTwinCopy>("drill-twin-copy", 34, 180, "drill.database_copied"),
-    Migration("standard-migration", 55, 327, &DrawStandardMigration),
-    Migration("live-migration", 90, 385, &DrawLiveMigration),
-    Migration("throttled-backfill", 16, 150, &DrawThrottledBackfill),
-    With(kOldVersion, 0, Migration("import-upgrade", 15, 380, &DrawImportInUpgrade)),
-    With(kOldVersion, 0, Migration("backfill-upgrade", 15, 440, &DrawBackfillInUpgrade)),
+    Phase("phase-restore", 55, 45, 4'000, &DrawRestorePhase),
+    Phase("phase-import", 60, 60, 4'000, &DrawImportPhase),
+    Phase("phase-delta", 100, 100, 4'000, &DrawDeltaPhase),
+    Phase("phase-backfill", 90, 60, 4'000, &DrawBackfillPhase),
+    Phase("phase-switch", 110, 60, 4'000, &DrawSwitchPhase),
+    Phase("phase-feed", 100, 75, 4'000, &DrawFeedPhase),
+    Phase("phase-members", 45, 110, 8'000, &DrawMembersPhase),
+    Phase("phase-drill", 35, 130, 10'000, &DrawDrillPhase),
+    Migration("standard-migration", 35, 600, &DrawStandardMigration),
+    Migration("live-migration", 55, 600, &DrawLiveMigration),
+    With(kOldVersion, 0, Migration("import-upgrade", 12, 380, &DrawImportInUpgrade)),
+    With(kOldVersion, 0, Migration("backfill-upgrade", 12, 440, &DrawBackfillInUpgrade)),
 
     // The first three judge latencies, which any other feature would disturb.
     Alone("pace", 8, 138, &DrawPace),

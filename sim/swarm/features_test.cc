@@ -4,6 +4,7 @@
 
 #include <map>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "sim/scenario/live_plan.h"
@@ -46,6 +47,28 @@ TEST(FeaturesTest, ExactlyTheCompatiblePairsAreDrawn) {
       EXPECT_EQ(drawn.contains({a.name, b.name}), Compatible(a, b)) << a.name << "+" << b.name;
     }
   }
+}
+
+TEST(FeaturesTest, MigrationsHaveAThirdOfTheTimeAndMeetDrillsAndChangesOfMembers) {
+  double time = 0;
+  double migrating = 0;
+  int runs = 0;
+  int drills = 0;
+  int replacements = 0;
+  for (uint64_t seed = 1; seed <= 5'000; ++seed) {
+    const uint32_t cost_ms = FeaturesOfSeed(seed).front()->cost_ms;
+    time += cost_ms;
+    const RunOptions options = DrawSwarmOptions(seed);
+    if (!options.migration.has_value()) continue;
+    migrating += cost_ms;
+    ++runs;
+    drills += options.drill != Drill::kNone ? 1 : 0;
+    replacements += options.migration->live.find("replace:") != std::string::npos ? 1 : 0;
+  }
+  EXPECT_NEAR(migrating / time, 1.0 / 3, 0.03);
+  EXPECT_GT(runs / (time / 60'000), 150) << "runs in a minute";
+  EXPECT_GT(drills, 10);
+  EXPECT_GT(replacements, 10);
 }
 
 TEST(FeaturesTest, AtLeastATwentiethOfTheLiveMigrationsMoveAClusterToMoreShards) {

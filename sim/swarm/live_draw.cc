@@ -307,6 +307,10 @@ void Condense(Dice dice, MigrationPlan* plan, LivePlan* live) {
 
 }  // namespace
 
+Steps DrawLiveDisturbances(Dice dice, uint32_t share) { return DrawDisturbances(dice, share); }
+
+Steps DrawLiveEpisode(Dice dice, bool* cut_over) { return DrawEpisode(dice, cut_over); }
+
 MigrationPlan DrawLivePlan(Dice dice) {
   MigrationPlan plan;
   plan.transfer = MigrationPlan::Transfer::kLive;

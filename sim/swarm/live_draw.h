@@ -6,7 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
+#include "sim/scenario/live_plan.h"
 #include "sim/scenario/run_options.h"
 #include "sim/swarm/migration_draw.h"
 
@@ -14,6 +16,10 @@ namespace graphdb::sim {
 
 // The plan's seed is left at its default.
 MigrationPlan DrawLivePlan(Dice dice);
+// Parts of such a plan: up to three faults or commands of the second terminal, each in `share` of 6
+// cases, and what the operator does between two periods in which the follower catches up.
+std::vector<LiveStep> DrawLiveDisturbances(Dice dice, uint32_t share);
+std::vector<LiveStep> DrawLiveEpisode(Dice dice, bool* cut_over);
 
 // The run of `graphdb-sim run --live --seed SEED`: a drawn plan, on nodes whose sizes and limits
 // are at their extremes.

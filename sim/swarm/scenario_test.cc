@@ -273,6 +273,40 @@ TEST(ScenarioTest, AMigrationIsALineOfItsFields) {
             "(sim/scenario/migration_plan.h)");
 }
 
+TEST(ScenarioTest, ALineWithoutEffectIsAnError) {
+  EXPECT_EQ(ErrorOf("# name: x\nnodes 1\ndrill members\n"),
+            "f.txt:3:1: 'drill' would have no effect: it needs a cluster of at least three nodes "
+            "that is not lost");
+  for (const char* const lines : {
+           "drill outage\n",
+           "reshape-founder 1\n",
+           "bucket-faults 1%\n",
+           "migration steps=start\n",
+           "migration transfer=live cluster_nodes=1 steps=replace:leader\n",
+           "reshape 1s\nmigration cluster_nodes=1\n",
+           "drill users\nmigration transfer=live end_abort=1\n",
+           "epilogue restore\nmigration transfer=live steps=abort\n",
+           "backup 5s\nmigration hold_bytes=500\n",
+           "workload bank clients=1\nmigration transfer=live steps=lose-cluster\n",
+           "workload turns clients=1\nmigration\n",
+           "clients lost=1%\nmigration\n",
+           "lull 1s\nmigration\n",
+           "forming at 1s crash node2\nmigration\n",
+           "at 1s crash node2 forever\nmigration\n",
+           "when meta commits 5 crash node2\nmigration shards=1\n",
+       }) {
+    EXPECT_EQ(ErrorOfLine(lines).rfind("f.txt:3:1: '", 0), 0u) << lines << ErrorOfLine(lines);
+    EXPECT_NE(ErrorOfLine(lines).find("would have no effect: "), std::string::npos) << lines;
+  }
+  EXPECT_EQ(ErrorOfLine("drill members\nreshape 1s\nat 1s crash node2\nmigration\n"), "ok");
+}
+
+TEST(ScenarioTest, AShrunkRunIsWrittenWithoutTheLinesThatHaveLostTheirEffect) {
+  Scenario scenario;
+  scenario.options.reshapes_founder = true;
+  EXPECT_EQ(ErrorOf(WriteScenario(scenario, "")), "ok");
+}
+
 TEST(ScenarioTest, WhateverTheSwarmDrawsReadsBackEqual) {
   std::set<FaultKind> kinds;
   for (uint64_t seed = 1; seed <= 10'000; ++seed) {
@@ -289,11 +323,14 @@ TEST(ScenarioTest, EveryOptionReadsBackEqual) {
     for (const uint64_t raw : {option.low, option.low + 1, option.high - 1, option.high}) {
       Scenario scenario;
       scenario.options.version = shard::kNewestClusterVersion;  // as `users` requires
+      // These give `reshape-founder` and `bucket-faults` an effect.
+      scenario.options.reshape_mean = scenario.options.backup_keep = Duration::Seconds(1);
       option.set(scenario.options, raw);
       EXPECT_EQ(option.get(scenario.options), raw) << option.key;
       if (scenario.options.founder > scenario.options.nodes) {
         scenario.options.nodes = scenario.options.founder;
       }
+      if (scenario.options.nodes < 3) scenario.options.reshape_mean = Duration();
       ExpectReadsBackEqual(scenario);
     }
   }

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/env/buggify.h"
+#include "sim/scenario/combinations.h"
 #include "sim/swarm/features.h"
 #include "sim/swarm/swarm_draw.h"
 #include "sim/swarm/swarm_engine.h"
@@ -100,7 +102,7 @@ RunOptions DrawSwarmOptions(uint64_t seed) {
   }
   FitAttemptsToSites(&options);
   CompletePlans(&options);
-  return options;
+  return WithoutIgnoredOptions(std::move(options));
 }
 
 }  // namespace graphdb::sim

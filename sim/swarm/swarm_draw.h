@@ -105,11 +105,21 @@ void DrawLiveMigration(Random& rng, RunOptions* options);
 // Both sides begin at the version before sorted runs, and the cluster is upgraded.
 void DrawImportInUpgrade(Random& rng, RunOptions* options);
 void DrawBackfillInUpgrade(Random& rng, RunOptions* options);
-void DrawThrottledBackfill(Random& rng, RunOptions* options);
+void DrawBackfillPhase(Random& rng, RunOptions* options);
+void DrawSwitchPhase(Random& rng, RunOptions* options);
+void DrawFeedPhase(Random& rng, RunOptions* options);
+void DrawDeltaPhase(Random& rng, RunOptions* options);
+void DrawImportPhase(Random& rng, RunOptions* options);
+void DrawRestorePhase(Random& rng, RunOptions* options);
+void DrawMembersPhase(Random& rng, RunOptions* options);
+void DrawDrillPhase(Random& rng, RunOptions* options);
+void DrawTies(Random& rng, RunOptions* options);
 void DrawPace(Random& rng, RunOptions* options);
 void DrawContention(Random& rng, RunOptions* options);
 void DrawTurns(Random& rng, RunOptions* options);
 
+// Adapts a drawn migration to the other features of its run.
+void FitPlanToRun(RunOptions* options);
 void DrawPartedWhileForming(Random& rng, RunOptions* options);
 // The minority that may be lost for good.
 std::vector<NodeId> VictimsOf(const RunOptions& options);

@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "core/shard/cluster_version.h"
-#include "sim/scenario/combinations.h"
 #include "sim/scenario/live_plan.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/migration_draw.h"
@@ -103,19 +102,6 @@ void DrawResharding(uint64_t seed, MigrationPlan* plan) {
   plan->shards = plan->source_shards + 1 + static_cast<uint32_t>(rng.Below(2));
 }
 
-void FitPlanToRun(RunOptions* options) {
-  options->migration->buggify = false;  // the swarm draws the sites itself
-  if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
-  // A migration counts on being the only one that takes files.
-  options->knobs.hold_budget_bytes = NodeKnobs().hold_budget_bytes;
-  MigrationPlan& plan = *options->migration;
-  // A page costs more on three nodes, and workloads add many pages.
-  if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
-  DrawRuns(options);
-  // A plan that loses the cluster runs with its own clients only.
-  *options = WithoutIgnoredOptions(*options);
-}
-
 // The old database stays at this version.
 void BeginBeforeRuns(Random& rng, RunOptions* options) {
   options->version = shard::VersionWith(&shard::Features::sorted_runs) - 1;
@@ -125,6 +111,17 @@ void BeginBeforeRuns(Random& rng, RunOptions* options) {
 }
 
 }  // namespace
+
+void FitPlanToRun(RunOptions* options) {
+  options->migration->buggify = false;  // the swarm draws the sites itself
+  if (options->backup_keep != Duration()) options->migration->hold_bytes = 0;
+  // A migration counts on being the only one that takes files.
+  options->knobs.hold_budget_bytes = NodeKnobs().hold_budget_bytes;
+  MigrationPlan& plan = *options->migration;
+  // A page costs more on three nodes, and workloads add many pages.
+  if (plan.source_nodes > 1 || !options->workloads.empty()) plan.page = std::max(plan.page, 10u);
+  DrawRuns(options);
+}
 
 RunOptions DrawLiveOptions(uint64_t seed) {
   RunOptions options;
@@ -166,36 +163,6 @@ void DrawImportInUpgrade(Random& rng, RunOptions* options) {
   // A repair replaces the graph, so it is sorted even if the first import was too early for that.
   plan.repair = plan.repair || rng.Chance(1, 2);
   BeginBeforeRuns(rng, options);
-}
-
-// The operator changes the throttle during a backfill of many pages, to values on both sides of the
-// one at which it changes between log entries and table files.
-void DrawThrottledBackfill(Random& rng, RunOptions* options) {
-  using Action = LiveStep::Action;
-  constexpr uint32_t kRunThrottle = 20;
-  LivePlan live;
-  live.cluster_nodes = rng.Chance(1, 4) ? 3 : 1;
-  live.page_keys = static_cast<uint32_t>(rng.Between(2, 4));
-  live.checkpoint_ms = DrawMs(rng, 500, 2'000);
-  live.steps = {{.action = Action::kThrottle, .number = kRunThrottle}, {.action = Action::kStart}};
-  for (const uint32_t throttle : {kRunThrottle / 2, kRunThrottle * 2, kRunThrottle / 2, 0U}) {
-    live.steps.push_back({.action = Action::kWait, .for_ms = DrawMs(rng, 200, 600)});
-    live.steps.push_back({.action = Action::kThrottle, .number = throttle});
-  }
-  for (const Action action : {Action::kSync, Action::kVerify, Action::kCutover}) {
-    live.steps.push_back({.action = action});
-  }
-  MigrationPlan& plan = options->migration.emplace();
-  plan.transfer = MigrationPlan::Transfer::kLive;
-  plan.shards = 2;
-  plan.clients = 2;
-  plan.ids = 30;
-  plan.load_ms = 1'000;
-  plan.live = LivePlanText(live);
-  FitPlanToRun(options);
-  options->knobs.sends_runs = true;
-  options->knobs.thresholds["backfill-run-throttle"] = kRunThrottle;
-  options->knobs.thresholds["backfill-page-keys"] = 4;
 }
 
 // The backfill is throttled at first, so that it often begins with log entries and ends with runs.

@@ -55,6 +55,12 @@ void DrawSearchPages(Random& rng, RunOptions* options) {
   options->knobs.thresholds["search-page-nodes"] = 1;
 }
 
+// Equal keys must reach beyond the first page of a search.
+void DrawTies(Random& rng, RunOptions* options) {
+  if (rng.Chance(1, 4)) return;
+  options->knobs.thresholds["search-page-nodes"] = static_cast<uint64_t>(rng.Between(1, 4));
+}
+
 void DrawShardSearches(Random& rng, RunOptions* options) {
   for (const char* const name : {"type-scan-nodes", "counted-posting-bytes"}) {
     if (rng.Chance(2, 3)) options->knobs.thresholds[name] = 1;
