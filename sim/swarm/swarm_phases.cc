@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "sim/scenario/live_plan.h"
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/migration_draw.h"
@@ -238,18 +237,20 @@ void DrawFeedPhase(Random& rng, RunOptions* options) {
 void DrawDeltaPhase(Random& rng, RunOptions* options) {
   MigrationPlan& plan = DrawStandardPhase(
       rng, {&MigrationPlan::round_faults, &MigrationPlan::import_faults}, options);
-  plan.transfer = AnyOf(rng, {Way::kRestoreImport, Way::kRestoreImport, Way::kImport});
-  plan.shards = Within(rng, 2, 3);
+  plan.transfer = rng.Chance(5, 6) ? Way::kRestoreImport : Way::kImport;
+  plan.shards = Within(rng, 3, 5);
   plan.clients = 1;
   plan.restore_derives = true;
   plan.last = MigrationPlan::File::kChained;
-  plan.round_ms = Within(rng, 100, 250);
-  if (rng.Chance(1, 3)) plan.rounds = {MigrationPlan::File::kChained};
-  if (rng.Chance(1, 2)) DrawImportStops(rng, &plan);
-  const auto is_keys = [](const WorkloadSpec& spec) { return spec.name == "keys"; };
-  if (absl::c_none_of(options->workloads, is_keys)) options->workloads.push_back({"keys", 2});
-  options->think_mean = Duration::Milliseconds(options->workloads.size() == 1 ? 40 : 80);
-  options->knobs.collect_entries_max = Within(rng, 1, 2);
+  // The constraint must exist before the snapshot.
+  plan.load_ms = Within(rng, 300, 450);
+  plan.round_ms = Within(rng, 200, 350);
+  if (rng.Chance(1, 5)) plan.rounds = {MigrationPlan::File::kChained};
+  if (rng.Chance(1, 3)) DrawImportStops(rng, &plan);
+  options->workloads = {{rng.Chance(3, 4) ? "keys-rewrites" : "keys", 2}};
+  options->think_mean = Duration::Milliseconds(30);
+  options->knobs.collect_entries_max = rng.Chance(3, 4) ? 1 : 2;
+  if (rng.Chance(3, 4)) options->buggify.clear();
   FitShortRun(options);
 }
 
