@@ -347,7 +347,7 @@ constexpr Feature kFeatures[] = {
     Phase("phase-restore", 45, 35, 4'000, &DrawRestorePhase),
     Phase("phase-import", 60, 55, 4'000, &DrawImportPhase),
     // It has a workload of its own, whose changes others would dilute.
-    With(0, kAny, Phase("phase-delta", 120, 85, 4'000, &DrawDeltaPhase)),
+    With(0, kAny, Phase("phase-delta", 120, 125, 4'000, &DrawDeltaPhase)),
     Phase("phase-backfill", 90, 75, 4'000, &DrawBackfillPhase),
     Phase("phase-switch", 110, 55, 4'000, &DrawSwitchPhase),
     Phase("phase-feed", 100, 85, 4'000, &DrawFeedPhase),

@@ -206,24 +206,23 @@ void DrawSwitchPhase(Random& rng, RunOptions* options) {
   phase.End();
 }
 
-// In the longer variant, the follower keeps its changes for longer than a hold lasts that nobody
-// renews, which is 1.25 times the retention and 3 s.
+// With a retention of 6 s, a hold that nobody renews is dropped after 13 to 14 s. The longer
+// variant switches just after that time, when a new hold would not yet cover the retention.
 void DrawFeedPhase(Random& rng, RunOptions* options) {
   LivePhase phase(rng, options);
   phase.live().feed = Within(rng, 1, 2);
   phase.plan().hold_bytes = 0;
   phase.StartAndSync();
   const bool outlasts_hold = rng.Chance(1, 3);
-  if (outlasts_hold || rng.Chance(1, 2)) options->knobs.changes_seconds = Within(rng, 5, 6);
+  if (outlasts_hold || rng.Chance(1, 2)) options->knobs.changes_seconds = 6;
   if (outlasts_hold) {
-    const uint32_t unrenewed_ms = options->knobs.changes_seconds * 1'250 + 3'000;
     phase.plan().shards = phase.plan().source_shards = phase.live().cluster_nodes = 1;
     phase.plan().schema_ms = 0;
     phase.live().pace_ms = 2'000;
     phase.live().pull_ms = 200;
     phase.live().checkpoint_ms = 1'000;
     options->think_mean = options->think_mean * 4;
-    phase.Wait(unrenewed_ms + 500, unrenewed_ms + 3'500);
+    phase.Wait(13'300, 15'300);
   }
   for (uint32_t left = outlasts_hold ? 1 : Within(rng, 1, 2); left > 0; --left) {
     phase.Wait(50, 200);
