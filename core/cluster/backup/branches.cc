@@ -2,49 +2,37 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/cluster/backup/piece_reader.h"
 
 namespace graphdb::cluster::backup {
 namespace {
 
-struct Branch {
-  size_t length = 0;
-  const Piece* first = nullptr;
+constexpr size_t kNoPiece = ~size_t{0};
+
+// The place of a piece of the log on its branch.
+struct Link {
+  size_t predecessor = kNoPiece;
+  size_t length = 1;  // of the branch up to this piece
 };
 
-// The longest branch that begins at each timestamp. Of equal ones, it is the one that ends last.
-std::map<Timestamp, Branch> LongestBranches(const std::vector<Piece>& logs) {
-  std::map<Timestamp, Branch> branches;
-  for (auto piece = logs.rbegin(); piece != logs.rend(); ++piece) {
-    const auto rest = branches.find(piece->to);
-    const size_t length = 1 + (rest == branches.end() ? 0 : rest->second.length);
-    Branch& longest = branches[piece->from];
-    if (length > longest.length) longest = {length, &*piece};
+// Two databases count from the same timestamp, so their branches may cross. Where several pieces
+// end at one timestamp, the manifest of the next one says which of them it continues.
+Task<absl::StatusOr<size_t>> NamedPredecessor(env::ObjectStore& store,
+                                              const std::vector<Piece>& logs, size_t next,
+                                              std::vector<size_t> candidates, Retry retry) {
+  const absl::StatusOr<v1::BackupPiece> manifest = co_await ReadManifest(store, logs[next], retry);
+  if (!manifest.ok() && !IsDamage(manifest.status())) co_return manifest.status();
+  for (const size_t one : candidates) {
+    if (manifest.ok() && logs[one].unix_ms == manifest->predecessor().unix_ms()) co_return one;
   }
-  return branches;
-}
-
-// Follows the longest branch at each fork, and goes on after each hole.
-std::vector<const Piece*> LongestPath(const std::vector<Piece>& logs) {
-  const std::map<Timestamp, Branch> branches = LongestBranches(logs);
-  std::vector<const Piece*> path;
-  std::set<Timestamp> dead_ends;
-  for (const Piece& piece : logs) {
-    const bool continues = !path.empty() && path.back()->to == piece.from;
-    const bool is_dead = !continues && dead_ends.contains(piece.from);
-    if (is_dead || branches.at(piece.from).first != &piece) {
-      dead_ends.insert(piece.to);
-    } else {
-      path.push_back(&piece);
-    }
-  }
-  return path;
+  co_return kNoPiece;
 }
 
 }  // namespace
@@ -56,26 +44,30 @@ Task<absl::Status> DropSideBranches(env::ObjectStore& store, Chain* chain, Retry
       GRAPHDB_MUTANT("rule-B12.one-branch")) {
     co_return absl::OkStatus();
   }
-  std::map<Timestamp, std::vector<const Piece*>> by_end;
-  for (const Piece& piece : logs) by_end[piece.to].push_back(&piece);
-  std::vector<const Piece*> path = LongestPath(logs);
-  // Two databases count from the same timestamp, so their branches may cross. Where several pieces
-  // end at one timestamp, the manifest of the next one says which of them it continues.
-  std::vector<Piece> kept;
-  for (const Piece* piece = path.back(); piece != nullptr;) {
-    kept.push_back(*piece);
-    const Piece& later = kept.back();
-    while (!path.empty() && path.back()->from >= later.from) path.pop_back();
-    const std::vector<const Piece*>& before = by_end[later.from];
-    piece = path.empty() ? nullptr : path.back();
-    if (!before.empty() && !absl::c_linear_search(before, piece)) piece = before.front();
-    if (before.size() < 2) continue;
-    const absl::StatusOr<v1::BackupPiece> manifest = co_await ReadManifest(store, later, retry);
-    if (!manifest.ok() && !IsDamage(manifest.status())) co_return manifest.status();
-    for (const Piece* one : before) {
-      if (manifest.ok() && one->unix_ms == manifest->predecessor().unix_ms()) piece = one;
+  std::vector<Link> links(logs.size());
+  // Of two branches of equal length, the one that ends later counts as longer.
+  const auto is_shorter = [&](size_t a, size_t b) {
+    return std::tuple(links[a].length, logs[a].to, a) < std::tuple(links[b].length, logs[b].to, b);
+  };
+  std::map<Timestamp, std::vector<size_t>> by_end;
+  size_t longest = kNoPiece;
+  size_t longest_before = kNoPiece;  // among the pieces that begin earlier than the present one
+  for (size_t i = 0; i < logs.size(); ++i) {
+    if (i > 0 && !same_start(logs[i - 1], logs[i])) longest_before = longest;
+    const std::vector<size_t>& before = by_end[logs[i].from];
+    // After a hole, the log goes on from the longest branch.
+    size_t predecessor = before.empty() ? longest_before : *absl::c_max_element(before, is_shorter);
+    if (before.size() > 1 && !GRAPHDB_MUTANT("rule-B12.branches-cross")) {
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const size_t named,
+                                  co_await NamedPredecessor(store, logs, i, before, retry));
+      if (named != kNoPiece) predecessor = named;
     }
+    if (predecessor != kNoPiece) links[i] = {predecessor, links[predecessor].length + 1};
+    if (logs[i].from < logs[i].to) by_end[logs[i].to].push_back(i);
+    if (longest == kNoPiece || is_shorter(longest, i)) longest = i;
   }
+  std::vector<Piece> kept;
+  for (size_t i = longest; i != kNoPiece; i = links[i].predecessor) kept.push_back(logs[i]);
   chain->logs.assign(kept.rbegin(), kept.rend());
   const auto is_no_later = [](const Piece& a, const Piece& b) { return b.from <= a.from; };
   GRAPHDB_CHECK_SIM(absl::c_adjacent_find(logs, is_no_later) == logs.end())
