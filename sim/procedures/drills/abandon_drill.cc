@@ -25,6 +25,7 @@ struct Setting {
   v1::ClientRequest on;
   v1::ClientRequest off;
   std::function<Signs()> read;
+  Duration extra_patience = {};
 };
 
 class AbandonDrill {
@@ -53,6 +54,10 @@ class AbandonDrill {
   }
 
   void Await(const Setting& setting, const std::set<Signs>& allowed) {
+    const Duration end = world_.now() + setting.extra_patience;
+    while (console_.ok() && world_.now() < end && !allowed.contains(setting.read())) {
+      console_.RunFor(Console::kPoll);
+    }
     console_.Eventually([&]() -> MaybeViolation {
       const Signs signs = setting.read();
       if (allowed.contains(signs)) return std::nullopt;
@@ -169,11 +174,14 @@ class AbandonDrill {
 
   Setting Backup() {
     return {AdminCommand(absl::StrCat("backup { start { url: '", kBucketUrl, "' } }")),
-            AdminCommand("backup { stop: true }"), [this] {
+            AdminCommand("backup { stop: true }"),
+            [this] {
               return Signs{
                   Ask("backup { status: true }").backup().running(),
                   HasHold([](const auto& hold) { return hold.kind() == v1::HOLD_BACKUP; })};
-            }};
+            },
+            // A hold that a dying leader has not recorded expires only after the usual patience.
+            Duration::Seconds(10)};
   }
 
   // No command brings a released hold back.
