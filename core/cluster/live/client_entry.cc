@@ -1,6 +1,7 @@
 #include "core/cluster/live/client_entry.h"
 
 #include <algorithm>
+#include <cmath>
 #include <string>
 #include <utility>
 
@@ -23,10 +24,32 @@ constexpr uint32_t kCompareOneInDefault = 100;
 constexpr int kComparisonsMax = 16;  // running at once
 constexpr Duration kReportEvery = Duration::Milliseconds(200);
 
+// Which of 1 and 1.0 DISTINCT, a grouping, min or max returns depends on the order of the rows.
+// NOLINTNEXTLINE(misc-no-recursion): the depth of a value is limited.
+void MakeEqualNumbersAlike(v1::Value* value) {
+  if (value->has_float_value()) {
+    const double number = value->float_value();
+    if (std::trunc(number) == number && number >= -0x1p63 && number < 0x1p63) {
+      value->set_int_value(static_cast<int64_t>(number));
+    }
+  } else if (value->has_list_value()) {
+    for (v1::Value& item : *value->mutable_list_value()->mutable_items()) {
+      MakeEqualNumbersAlike(&item);
+    }
+  } else if (value->has_map_value()) {
+    for (v1::MapEntry& entry : *value->mutable_map_value()->mutable_entries()) {
+      MakeEqualNumbersAlike(entry.mutable_value());
+    }
+  }
+}
+
 // Independent of the order of rows and of listed relationships, and of their division into
 // responses.
 void AddResult(const v1::ClientResponse& response, Hash128* sum) {
-  for (const v1::Row& row : response.rows().rows()) {
+  for (v1::Row row : response.rows().rows()) {
+    for (v1::Value& value : *row.mutable_values()) {
+      if (!GRAPHDB_MUTANT("prop-P28.equal-numbers")) MakeEqualNumbersAlike(&value);
+    }
     sum->Add(KeyedHash128(graph::kDefaultDigestKey, row.SerializeAsString()));
   }
   for (int op = 0; op < response.batch().results_size(); ++op) {
