@@ -92,6 +92,7 @@ class Repairer {
     const auto has_zone = [this](NodeId node) { return !MemberAt(node).zone().empty(); };
     if (!absl::c_all_of(available_, has_zone) || CountCrowded(available_, topology_) == 0)
       return {};
+    if (absl::c_any_of(available_, [this](NodeId node) { return MayBeDown(node); })) return {};
     RepairStep step{topology_, "spreading the replicas over the zones"};
     Rebalance(available_, /*even_out=*/true, &*step.next);
     return step;
@@ -103,6 +104,11 @@ class Repairer {
     member.set_standing(v1::Member::DRAINING);
     member.set_drained_by_repair(true);
     return step;
+  }
+
+  // A node gets no replica even during a silence that is still too short to be an outage.
+  bool MayBeDown(NodeId node) const {
+    return silence_(node) > Duration() && !GRAPHDB_MUTANT("rule-H3.not-to-silent");
   }
 
   bool IsMissing(uint32_t node) const { return absl::c_linear_search(missing_, NodeId(node)); }
@@ -134,7 +140,7 @@ class Repairer {
       return {};
     }
     const NodeId to = NextNodeFor(available_, topology_, *chosen);
-    if (to == kNoNode) return {};
+    if (to == kNoNode || MayBeDown(to)) return {};
     RepairStep step{topology_, absl::StrCat("moving shard ", *chosen, " from ",
                                             MemberAt(node).name(), " to ", MemberAt(to).name())};
     absl::c_replace(*step.next->mutable_shards(*chosen)->mutable_nodes(), node.value(), to.value());
