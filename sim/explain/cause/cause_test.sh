@@ -105,7 +105,7 @@ expect paths query.path-first-walk '^  Subject: +MATCH ' '^  (Missing|Extra): +\
 
 version=11
 scenario gray 'nodes 3' 'shards 2' 'duration 500ms' 'drill slow-disk' 'workload bank clients=1'
-expect gray rule-H4.unfit-is-not-current '^  Step: .* gray failure' 'fault SLOW_DISK'
+expect gray rule-H4.forgets-slow-disk '^  Step: .* gray failure' '^  Warning: .* node is unfit'
 
 version=''
 scenario stuck 'nodes 3' 'shards 2' 'duration 10s' 'think 150ms' 'ack-limit 6s' \
