@@ -47,7 +47,7 @@ TEST(FeatureLanesTest, MostOfTheTimeGoesToTheChosenFeature) {
     all_ms += features.front()->cost_ms;
     if (absl::c_any_of(features, is_chosen)) chosen_ms += features.front()->cost_ms;
   }
-  EXPECT_NEAR(100 * chosen_ms / all_ms, 80, 3);
+  EXPECT_NEAR(100.0 * chosen_ms / all_ms, 80, 3);
 }
 
 TEST(FeatureLanesTest, EverySeedOfTheRangeComesOnce) {
