@@ -318,9 +318,7 @@ TEST(ScenarioTest, AShrunkRunIsWrittenWithoutTheLinesThatHaveLostTheirEffect) {
 
 TEST(ScenarioTest, WhateverTheSwarmDrawsReadsBackEqual) {
   std::set<FaultKind> kinds;
-  // The rarest kinds occur about three times in 10,000 seeds, so that range may lack one by chance.
-  const auto lacks_a_kind = [&kinds] { return std::ssize(kinds) < kFaultKindCount; };
-  for (uint64_t seed = 1; seed <= 10'000 || (seed <= 40'000 && lacks_a_kind()); ++seed) {
+  for (uint64_t seed = 1; seed <= 10'000; ++seed) {
     Scenario scenario;
     scenario.options = DrawSwarmOptions(seed);
     ExpectReadsBackEqual(scenario);

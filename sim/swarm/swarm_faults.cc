@@ -309,21 +309,26 @@ Families DrawFamilies(Random& rng) {
 }
 
 // What disks do beside the families: a run bears one loss of each victim.
-void DrawDiskFaults(const Draw& draw, int64_t last_ms) {
+void DrawLoss(const Draw& draw, NodeId victim, int64_t last_ms) {
   constexpr FaultKind kLosses[] = {FaultKind::kMisdirect, FaultKind::kWipe,
                                    FaultKind::kFullDisk,  FaultKind::kBadSector,
                                    FaultKind::kLieSync,   FaultKind::kLoseFile};
+  FaultAction loss = ActionAt(Milliseconds(draw.rng, 500, last_ms), FaultKind::kMisdirect);
+  loss.kind = kLosses[draw.rng.Below(std::size(kLosses))];
+  loss.target.node = victim;
+  // A founder that reaches nobody would found another cluster.
+  const bool founder = victim == NodeId(draw.options.founder - 1);
+  if (loss.kind == FaultKind::kWipe && founder) loss.kind = FaultKind::kMisdirect;
+  if (loss.kind == FaultKind::kLieSync) {
+    PowerCut(draw, loss.target,
+             loss.at + Milliseconds(draw.rng, 200, std::min<int64_t>(last_ms, 8'000)));
+  }
+  draw.plan->push_back(std::move(loss));
+}
+
+void DrawDiskFaults(const Draw& draw, int64_t last_ms) {
   for (const NodeId victim : draw.victims) {
-    const bool lost = draw.rng.Chance(1, 3);
-    FaultAction loss = ActionAt(Milliseconds(draw.rng, 500, last_ms), FaultKind::kMisdirect);
-    loss.kind = kLosses[draw.rng.Below(std::size(kLosses))];
-    loss.target.node = victim;
-    // A founder that reaches nobody would found another cluster.
-    const bool founder = victim == NodeId(draw.options.founder - 1);
-    if (loss.kind == FaultKind::kWipe && founder) loss.kind = FaultKind::kMisdirect;
-    const Duration power_cut = loss.at + Milliseconds(draw.rng, 200, 8'000);
-    if (lost && loss.kind == FaultKind::kLieSync) PowerCut(draw, loss.target, power_cut);
-    if (lost) draw.plan->push_back(std::move(loss));
+    if (draw.rng.Chance(1, 3)) DrawLoss(draw, victim, last_ms);
   }
   const uint64_t misreads = draw.rng.Chance(1, 4) ? 1 + draw.rng.Below(2) : 0;
   for (uint64_t i = 0; i < misreads; ++i) {
@@ -462,12 +467,13 @@ void DrawMetaChanges(Random& rng, RunOptions* options) {
 void DrawDamage(Random& rng, RunOptions* options) {
   const std::vector<NodeId> victims = VictimsOf(*options);
   const Draw draw{*options, victims, rng, &options->plan};
-  if (rng.Chance(1, 3)) return DrawRot(draw, Milliseconds(rng, 100, 800));
+  if (rng.Chance(1, 4)) return DrawRot(draw, Milliseconds(rng, 100, 800));
   if (rng.Chance(1, 6)) {
     options->plan.push_back(ActionAt(Milliseconds(rng, 200, 2'000), FaultKind::kRotEngine));
     options->plan.back().target.node = DrawVictim(draw);
     return;
   }
+  if (rng.Chance(3, 4)) return DrawLoss(draw, DrawVictim(draw), 2'000);
   const size_t before = options->plan.size();
   while (options->plan.size() == before) DrawDiskFaults(draw, 2'000);
 }
