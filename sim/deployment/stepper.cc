@@ -77,6 +77,7 @@ bool Stepper::Step() {
   if (trace_.after_event) trace_.after_event(loop);
   if (auto violation = observer_.Look()) return Fail(*violation);
   if (auto violation = derived_.AfterEvent()) return Fail(*violation);
+  if (auto violation = causes_.Look()) return Fail(*violation);
   if (trace_.stop && trace_.stop(loop.now())) {
     return GiveUp("stopped", absl::StrCat("as asked", observer_.Describe()));
   }

@@ -20,6 +20,7 @@
 #include "sim/deployment/run_result.h"
 #include "sim/env/buggify.h"
 #include "sim/oracles/answer_watch.h"
+#include "sim/oracles/cause_watch.h"
 #include "sim/oracles/claim_watch.h"
 #include "sim/oracles/derived_state.h"
 #include "sim/oracles/fitness_watch.h"
@@ -81,6 +82,7 @@ class Stepper {
   AnswerWatch answers_;
   FitnessWatch fitness_{world_};
   ClaimWatch claims_{world_};
+  CauseWatch causes_{world_, buggify_};
   std::vector<std::function<MaybeViolation()>> added_oracles_;
   RunResult result_;
   std::optional<uint64_t> event_under_way_;  // also read by a signal handler

@@ -1,6 +1,7 @@
 #include "sim/env/buggify.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/env/mixing.h"
 
@@ -97,7 +98,7 @@ bool Buggify::Fires(const char* site) {
   if (!loop_.choices().faults_on() || !IsNodeActor(actor)) return false;
   Site* known = known_.Find(site);
   if (known == nullptr) {
-    known_.Insert(site, Site{std::count(sites_.begin(), sites_.end(), site) > 0, {}});
+    known_.Insert(site, Site{std::count(sites_.begin(), sites_.end(), site) > 0, false, {}});
     known = known_.Find(site);
   }
   if (!known->on) return false;
@@ -105,8 +106,10 @@ bool Buggify::Fires(const char* site) {
   if (known->asked.size() <= node) known->asked.resize(node + 1);
   const uint64_t number = BuggifyNumber(site, known->asked[node]++);
   const uint64_t luck = Mix(loop_.seed(), loop_.salt(), number, node);
-  return loop_.choices().Happens(ChoiceKind::kBuggify, actor, kWorldActor, number,
-                                 luck % kOneIn == 0);
+  const bool fires =
+      loop_.choices().Happens(ChoiceKind::kBuggify, actor, kWorldActor, number, luck % kOneIn == 0);
+  if (fires && !std::exchange(known->fired, true)) fired_.emplace_back(site);
+  return fires;
 }
 
 }  // namespace graphdb::sim

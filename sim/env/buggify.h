@@ -39,10 +39,13 @@ class Buggify {
   Buggify(EventLoop& loop, const std::vector<std::string>& sites) : loop_(loop), sites_(sites) {}
 
   bool Fires(const char* site);
+  // The sites that have fired in this run.
+  const std::vector<absl::string_view>& fired() const { return fired_; }
 
  private:
   struct Site {
     bool on = false;
+    bool fired = false;
     std::vector<uint32_t> asked;  // by node
   };
 
@@ -50,6 +53,7 @@ class Buggify {
   const std::vector<std::string> sites_;
   // By the address of the literal; a name that stands in two files has two of them.
   LookupMap<const char*, Site> known_;
+  std::vector<absl::string_view> fired_;
 };
 
 }  // namespace graphdb::sim

@@ -18,8 +18,10 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
+#include <initializer_list>
 #include <vector>
 
 #include "sim/env/actor.h"
@@ -85,8 +87,14 @@ class Choices {
   const Tape& tape() const { return tape_; }
 
   bool Happens(ChoiceKind kind, ActorId who, ActorId to, uint64_t number, bool drawn) {
-    if (!recording_ && !replaying_) return drawn;
-    return Decide({kind, who, to, number}, drawn);
+    const bool happens = recording_ || replaying_ ? Decide({kind, who, to, number}, drawn) : drawn;
+    if (happens) happened_ |= BitOf(kind);
+    return happens;
+  }
+  // Whether a choice of one of these kinds has happened in this run.
+  bool AnyHappened(std::initializer_list<ChoiceKind> kinds) const {
+    return std::ranges::any_of(kinds,
+                               [this](ChoiceKind kind) { return (happened_ & BitOf(kind)) != 0; });
   }
   // Whether what is due at `instant` runs in drawn order.
   bool TieIsDrawn(int64_t instant) const {
@@ -98,12 +106,14 @@ class Choices {
 
  private:
   static uint64_t Number(int64_t instant) { return static_cast<uint64_t>(instant); }
+  static uint64_t BitOf(ChoiceKind kind) { return uint64_t{1} << static_cast<unsigned>(kind); }
   bool Decide(const Choice& choice, bool drawn);
   bool Listed(const Choice& choice) const;
 
   bool recording_ = false;
   bool replaying_ = false;
   bool faults_on_ = true;
+  uint64_t happened_ = 0;  // a bit for each kind
   Tape tape_;
   Tape listed_;  // sorted
   int64_t instant_ = -1;

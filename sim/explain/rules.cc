@@ -18,6 +18,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"bank", "the total of the accounts is constant, and no balance is negative"},
     {"bolt", "a Bolt session gives the answers that its state allows"},
     {"caches image", "a cache holds what the shards store at its timestamp"},
+    {"cause", "a node stops, or a request fails, only if a fault has happened"},
     {"check", "every internal check holds, and every event ends"},
     {"claims", "the health, `can-stop` and readiness never count on a replica that cannot serve"},
     {"collection", "a shard removes exactly the versions and records that nobody needs"},

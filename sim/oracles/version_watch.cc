@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/oracles/released_fields.h"
 
 namespace graphdb::sim {
 namespace {
@@ -20,10 +21,25 @@ MaybeViolation VersionWatch::OnSwitchOfMeta(uint32_t version) const {
   return std::nullopt;
 }
 
+// A release that knows meta's version may still be running, and would ignore a later field.
+MaybeViolation VersionWatch::CheckFields(ShardId group, LogIndex index,
+                                         const DecisionView& decision) const {
+  const auto meta = groups_.find(kMetaGroup);
+  const uint32_t version = std::max(
+      decision.version, meta == groups_.end() ? shard::kFirstClusterVersion : meta->second.version);
+  const std::string field = FieldUnknownAt(version, group, decision.command);
+  if (field.empty()) return std::nullopt;
+  return Violation{"version",
+                   absl::StrCat(GroupName(group), " index ", index.value(), " contains ", field,
+                                ", which a release that supports version ", version, " lacks"),
+                   {.groups = {group}, .index = index}};
+}
+
 MaybeViolation VersionWatch::OnCommitted(ShardId group, LogIndex index,
                                          const DecisionView& decision) {
   if (decision.member) members_.insert(*decision.member);
   restored_ = restored_ || (decision.founds && decision.founded_bound != Timestamp());
+  if (auto violation = CheckFields(group, index, decision)) return violation;
   if (decision.version == 0) return std::nullopt;
   Group& seen = groups_[group];
   if (decision.version <= seen.version) return std::nullopt;  // proposed twice

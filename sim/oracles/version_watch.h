@@ -43,6 +43,7 @@ class VersionWatch {
     LogIndex since;
   };
 
+  MaybeViolation CheckFields(ShardId group, LogIndex index, const DecisionView& decision) const;
   MaybeViolation OnSwitchOfMeta(uint32_t version) const;
   bool MayHaveSwitched(NodeId stopped, uint32_t beyond) const;
 

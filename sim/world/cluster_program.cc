@@ -281,7 +281,10 @@ class ClusterProgram final : public Program, public RaftReplicas {
     };
     const auto term_at = [&log](LogIndex index) { return log.At(index).term; };
     const auto decision = [&log, &group](LogIndex index) {
-      return DecisionOf(group.group, log.At(index));
+      const raft::Entry& at = log.At(index);
+      DecisionView view = DecisionOf(group.group, at);
+      if (at.kind == raft::EntryKind::kNormal) view.command = at.data;
+      return view;
     };
     const raft::Config& config = group.raft->config();
     const auto quorum = [&config](absl::FunctionRef<bool(NodeId)> with) {

@@ -60,6 +60,7 @@ struct DecisionView {
   std::optional<NodeId> member = {};      // of the meta group: takes this node in
   bool founds = false;                    // of the meta group
   std::optional<VotersView> voters = {};  // of an entry that changes the config
+  absl::string_view command = {};         // a ShardCommand or MetaCommand; valid during the visit
 };
 
 // What an observer sees of one replica. Valid during the visit only.

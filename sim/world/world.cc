@@ -328,6 +328,7 @@ void World::OnRarePath() {
 }
 
 void World::NoteHalt(NodeId node, const absl::Status& reason) {
+  stops_.push_back({node, reason});
   Halt& halt = slots_[node.value()].halt;
   const bool repeats = halt.count > 0 &&
                        IsSameHaltReason(halt.reason.ToString(), reason.ToString()) &&
@@ -369,6 +370,7 @@ void World::BuryTheHalted() {
 void World::Bury(NodeId node, bool power) {
   Slot& slot = slots_[node.value()];
   const Life life = slot.live->life;
+  disturbed_ = true;
   Record(TraceEvent::Kind::kCrash, life.actor, life.incarnation, power ? "power" : "process");
   if (std::exchange(slot.armed, std::nullopt)) --armed_count_;
   slot.writes_identity = false;
@@ -499,6 +501,9 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
   }
   CallResult result;
   const uint32_t client = found->second.client;
+  if (response.error().code() != 0) {
+    failed_calls_.push_back({found->second.gateway, response.error()});
+  }
   if (ClientFault(client, ChoiceKind::kLost, options_.clients.lost_ppm)) {
     result.kind = CallResult::Kind::kBroken;
     return Settle(call, std::move(result), "client.lost", call, BreakDelay(ClientActor(client)));

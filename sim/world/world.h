@@ -111,6 +111,7 @@ class World {
   bool Damaged(NodeId node) const { return slots_[node.value()].damage.has_value(); }
   // Plants damage in the node's engine, which counts as corrupted until its folders are emptied.
   bool Corrupt(NodeId node, Corruption corruption) {
+    tampered_ = true;
     return slots_[node.value()].engine_store->Corrupt(std::move(corruption));
   }
   bool Corrupted(NodeId node) const { return slots_[node.value()].engine_store->corrupted(); }
@@ -127,7 +128,10 @@ class World {
     bool holds_upgrade = false;
     uint64_t moved_nodes = 0;  // as in ProgramOptions
   };
-  ConfigChanges& config_changes(NodeId node) { return slots_[node.value()].config_changes; }
+  ConfigChanges& config_changes(NodeId node) {
+    tampered_ = true;
+    return slots_[node.value()].config_changes;
+  }
   void ReportFreeBytes(NodeId node, uint64_t bytes) {
     slots_[node.value()].disk_faults.free_bytes = bytes;
   }
@@ -249,6 +253,23 @@ class World {
   // Calls that a node has left without an answer since the last call, though it was shut
   // down in order and had time left.
   std::vector<WaitingCall> TakeDeserted() { return std::exchange(deserted_, {}); }
+
+  // A call whose last response was an error, and a node that stopped or failed to start.
+  struct FailedCall {
+    NodeId gateway;
+    v1::ErrorInfo error;
+  };
+  struct Stop {
+    NodeId node;
+    absl::Status reason;
+  };
+  // Those since the last call.
+  std::vector<FailedCall> TakeFailedCalls() { return std::exchange(failed_calls_, {}); }
+  std::vector<Stop> TakeStops() { return std::exchange(stops_, {}); }
+  // Whether a node's folders, devices, config or program were changed in a way that may stop it.
+  bool tampered() const { return tampered_ || options_.mistake != Mistake::kNone; }
+  // Whether a node has crashed, stopped or been struck by an action of a fault plan.
+  bool disturbed() const { return disturbed_; }
 
   // The life on which a client's own timers run.
   Life ClientLife(uint32_t client);
@@ -435,6 +456,10 @@ class World {
   uint32_t newest_;  // of all programs so far
   std::vector<TooOld> too_old_;
   std::vector<WaitingCall> deserted_;
+  std::vector<FailedCall> failed_calls_;
+  std::vector<Stop> stops_;
+  bool tampered_ = false;
+  bool disturbed_ = false;
 };
 
 }  // namespace graphdb::sim

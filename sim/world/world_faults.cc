@@ -224,6 +224,7 @@ void World::NoteIfTooOld(NodeId node, const absl::Status& why) {
 }
 
 void World::Apply(const FaultAction& action) {
+  disturbed_ = true;
   ++fault_counts_[absl::StrCat(action.forever ? "forever-" : "", FaultKindName(action.kind))];
   Say(env::LogLevel::kInfo, kWorldActor, ToText(action));
   Record(TraceEvent::Kind::kFault, kWorldActor, 0, trace_.recorder() ? ToText(action) : "");

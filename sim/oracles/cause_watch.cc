@@ -1,0 +1,92 @@
+#include "sim/oracles/cause_watch.h"
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+
+namespace graphdb::sim {
+namespace {
+
+using enum ChoiceKind;
+
+// These sites only choose another path or cause a short delay. Any other may fail a request.
+bool IsHarmless(absl::string_view site) {
+  constexpr absl::string_view kPrefixes[] = {"cluster.early_",
+                                             "cluster.needless_detour",
+                                             "cluster.read_without_mark",
+                                             "cluster.snapshot_",
+                                             "image.",
+                                             "query.needless_combine",
+                                             "raft.",
+                                             "storage.",
+                                             "txn.coarse_filters",
+                                             "txn.constraints_in_steps",
+                                             "txn.no_spare_timestamps",
+                                             "txn.nodes_bypass_cache",
+                                             "txn.own_nodes_in_steps",
+                                             "txn.read_ts_asked_for",
+                                             "txn.short_read",
+                                             "txn.tiny_read_cache"};
+  return absl::c_any_of(kPrefixes,
+                        [site](absl::string_view one) { return absl::StartsWith(site, one); });
+}
+
+Violation Needless(NodeId node, absl::string_view what, absl::string_view absent) {
+  return {"cause", absl::StrCat(NodeName(node), " ", what, "; but ", absent), {.nodes = {node}}};
+}
+
+constexpr absl::string_view kIntact = "no device has failed, and no folder or config was changed";
+
+}  // namespace
+
+bool CauseWatch::Damaged() const {
+  return world_.tampered() || world_.loop().choices().AnyHappened(
+                                  {kWriteError, kSyncError, kReadError, kNameError, kCorrupt,
+                                   kEngineError, kFlushError, kEngineRead, kShortRead});
+}
+
+bool CauseWatch::Disturbed() const {
+  const NetworkCounters& lost = world_.fabric().counters();
+  return Damaged() || world_.disturbed() ||
+         lost.dropped + lost.cut + lost.overflowed + lost.late + lost.reset > 0 ||
+         world_.loop().choices().AnyHappened(
+             {kStall, kEngineStall, kEngineBehind, kLost, kLate, kImpatient}) ||
+         !absl::c_all_of(buggify_.fired(), IsHarmless);
+}
+
+// Other oracles judge a node that is refused because it is too old, removed or half restored.
+MaybeViolation CauseWatch::Judge(const World::Stop& stop) const {
+  if (absl::IsFailedPrecondition(stop.reason) || Damaged()) return std::nullopt;
+  return Needless(stop.node, absl::StrCat("stopped with ", stop.reason.ToString()), kIntact);
+}
+
+MaybeViolation CauseWatch::Judge(const World::FailedCall& call) const {
+  const v1::ErrorInfo& error = call.error;
+  const auto code = static_cast<absl::StatusCode>(error.code());
+  const auto answered = [&error] {
+    return absl::StrCat("answered a request with ", v1::ErrorReason_Name(error.reason()), ": ",
+                        error.message());
+  };
+  // A file that is imported can be damaged too.
+  const bool blames_itself =
+      code == absl::StatusCode::kInternal ||
+      (code == absl::StatusCode::kDataLoss && error.reason() != v1::WRONG_STATE);
+  if (blames_itself && !Damaged()) return Needless(call.gateway, answered(), kIntact);
+  const bool blames_peers =
+      (code == absl::StatusCode::kUnavailable && error.reason() == v1::UNAVAILABLE_SHARD) ||
+      (code == absl::StatusCode::kUnknown && error.reason() == v1::OUTCOME_UNKNOWN);
+  if (!blames_peers || world_.options().migration || Disturbed()) return std::nullopt;
+  return Needless(call.gateway, answered(), "no fault has happened");
+}
+
+MaybeViolation CauseWatch::Look() {
+  for (const World::Stop& stop : world_.TakeStops()) {
+    if (auto violation = Judge(stop)) return violation;
+  }
+  for (const World::FailedCall& call : world_.TakeFailedCalls()) {
+    if (auto violation = Judge(call)) return violation;
+  }
+  return std::nullopt;
+}
+
+}  // namespace graphdb::sim

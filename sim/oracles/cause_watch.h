@@ -1,0 +1,34 @@
+// CauseWatch: an oracle that demands a cause for each failure. Clients retry and supervisors
+// restart, so a mistake that only makes a request or a node fail is otherwise hidden.
+//
+// What it does not see: a needless failure after a fault has happened in the run, a needless
+// timeout, and a request that fails during a migration, where the other database may be the cause.
+//
+// Deterministic thread only.
+#pragma once
+
+#include "sim/check/history.h"
+#include "sim/env/buggify.h"
+#include "sim/world/world.h"
+
+namespace graphdb::sim {
+
+class CauseWatch {
+ public:
+  // Both outlive it.
+  CauseWatch(World& world, const Buggify& buggify) : world_(world), buggify_(buggify) {}
+
+  // After each event.
+  MaybeViolation Look();
+
+ private:
+  MaybeViolation Judge(const World::Stop& stop) const;
+  MaybeViolation Judge(const World::FailedCall& call) const;
+  bool Damaged() const;
+  bool Disturbed() const;
+
+  World& world_;
+  const Buggify& buggify_;
+};
+
+}  // namespace graphdb::sim
