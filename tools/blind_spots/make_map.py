@@ -58,8 +58,13 @@ def slips_of(records: list[Record], prefixes: list[str]) -> list[Slip]:
                    and not (value and record.kind.startswith("loop"))), key=order)
 
 
-def choose_runs(candidates: list[Run], most: int) -> list[Run]:
-    """Spreads the cheaper runs over the features that lead them, and puts the cheapest first."""
+def choose_runs(candidates: list[Run], most: int, breadths: dict[int, int]) -> list[Run]:
+    """A third are the runs that exercise the file best, which are those of its trial if it has one.
+
+    The others are cheap, and spread over the features that lead them. The cheapest comes first.
+    """
+    broadest = sorted(candidates, key=lambda run: -breadths[run.seed])[:most // 3]
+    candidates = [run for run in candidates if run not in broadest]
     if len(candidates) > 2 * most:
         # A few long runs would take most of the time.
         median = statistics.median(run.cpu_ms for run in candidates)
@@ -70,7 +75,8 @@ def choose_runs(candidates: list[Run], most: int) -> list[Run]:
         turns[run.features[0]] += 1
         ranked.append((turns[run.features[0]], run))
     ranked.sort(key=lambda entry: entry[0])
-    return sorted((run for _, run in ranked[:most]), key=lambda run: run.cpu_ms)
+    others = [run for _, run in ranked[:most - len(broadest)]]
+    return sorted(broadest + others, key=lambda run: run.cpu_ms)
 
 
 def force(survey: Survey, most: int, runner: Runner, slip: Slip) -> tuple[str, str]:
@@ -78,7 +84,7 @@ def force(survey: Survey, most: int, runner: Runner, slip: Slip) -> tuple[str, s
     candidates = survey.runs_with(slip.record, not slip.value)
     if not candidates:
         return NEVER_TAKEN, "in no run"
-    runs = choose_runs(candidates, most)
+    runs = choose_runs(candidates, most, survey.breadths(slip.record.file))
     for run in runs:
         forced = runner.run(run.seed, 500 + 10 * run.cpu_ms, slip.record.number, slip.value)
         if forced.oracle != "ok":

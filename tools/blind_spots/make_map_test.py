@@ -18,7 +18,8 @@ QUERY = Record(4, "core/cypher/c.cc", 1, 1, "if1", "Query")
 RECORDS = [COMMON, RARE, UNUSED, LOOP, QUERY]
 # Only the last ten seeds, which have crashes, make RARE true.
 SURVEY = Survey([Run(seed, "ok", 10, ("bank",), b"21002") for seed in range(90)]
-                + [Run(seed, "ok", 10, ("crashes", "bank"), b"23002") for seed in range(90, 100)])
+                + [Run(seed, "ok", 10, ("crashes", "bank"), b"23002") for seed in range(90, 100)],
+                RECORDS)
 
 
 class FakeRunner:
@@ -42,6 +43,11 @@ class MapTest(unittest.TestCase):
         self.assertEqual(force(SURVEY, 2, runner, Slip(COMMON, False)),
                          (UNNOTICED, "2 of 100 runs"))
         self.assertEqual(runner.seeds, [0, 90])
+
+    def test_the_run_that_exercises_the_file_best_is_chosen_despite_its_cost(self):
+        runs = [Run(seed, "ok", 10, ("bank",), b"21002") for seed in range(20)]
+        survey = Survey([*runs, Run(20, "ok", 900, ("bank",), b"23202")], RECORDS)
+        self.assertEqual(force(survey, 3, FakeRunner({20}), Slip(COMMON, False))[0], NOTICED)
 
     def test_a_side_that_no_run_takes_is_reported(self):
         self.assertEqual(force(SURVEY, 6, FakeRunner(set()), Slip(COMMON, True))[0], NEVER_TAKEN)

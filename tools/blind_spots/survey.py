@@ -100,7 +100,9 @@ class Runners:
 
 
 class Survey:
-    def __init__(self, runs: list[Run]) -> None:
+    def __init__(self, runs: list[Run], records: list[Record]) -> None:
+        self._records = records
+        self._breadths: dict[str, dict[int, int]] = {}
         self.failed = [run for run in runs if run.oracle != "ok"]
         self.runs = [run for run in runs if run.oracle == "ok"]
         self._digits = b"".join(run.seen for run in self.runs)
@@ -111,6 +113,15 @@ class Survey:
 
     def count(self, record: Record, value: bool) -> int:
         return self._marks(record, value).count(1)
+
+    def breadths(self, file: str) -> dict[int, int]:
+        """For each seed, how many values its run has given to the conditions of the file."""
+        if file not in self._breadths:
+            columns = [self._marks(record, value) for record in self._records
+                       if record.file == file for value in (False, True)]
+            self._breadths[file] = {run.seed: sum(marks)
+                                    for run, marks in zip(self.runs, zip(*columns))}
+        return self._breadths[file]
 
     def runs_with(self, record: Record, value: bool) -> list[Run]:
         return [run for run, mark in zip(self.runs, self._marks(record, value)) if mark]
@@ -124,4 +135,4 @@ def take_survey(runners: Runners, seeds: range, state: Path) -> Survey:
             saved[str(run.seed)] = (run.oracle, run.cpu_ms, run.features, zlib.compress(run.seen))
         rows = [(seed, *saved[str(seed)]) for seed in seeds]
     return Survey([Run(seed, oracle, cpu_ms, features, zlib.decompress(seen))
-                   for seed, oracle, cpu_ms, features, seen in rows])
+                   for seed, oracle, cpu_ms, features, seen in rows], runners.records)
