@@ -21,26 +21,26 @@ constexpr size_t kUnsavedMarksMax = 60'000;
 
 void MarkRecorder::BecameLeader() {
   clock_base_ms_ = meta_.past().clock_ms();
-  leads_since_ = env_.clock.Monotonic();
+  leads_since_ = clock_.Monotonic();
   WatchClocks(/*leads=*/false);
   std::optional<int64_t> mark_ms;
   if (const uint64_t blocks = meta_.past().next_block(); blocks > 0) {
-    const auto marks = shard::ReadMarkBlock(env_.kv, blocks - 1);
+    const auto marks = shard::ReadMarkBlock(engine_, blocks - 1);
     if (marks.ok()) mark_ms = marks->back().unix_ms;
   }
   std::optional<Duration> age;
-  if (last_stored_at_.has_value()) age = env_.clock.Monotonic() - *last_stored_at_;
+  if (last_stored_at_.has_value()) age = clock_.Monotonic() - *last_stored_at_;
   steps_.Begin(mark_ms, age);
 }
 
 void MarkRecorder::WatchClocks(bool leads) {
   if (leads) steps_.Read();
   const uint64_t before = std::exchange(last_stored_, meta_.past().last_timestamp());
-  if (before != 0 && before != last_stored_) last_stored_at_ = env_.clock.Monotonic();
+  if (before != 0 && before != last_stored_) last_stored_at_ = clock_.Monotonic();
 }
 
 uint64_t MarkRecorder::ClockMs() const {
-  const Duration led = env_.clock.Monotonic() - leads_since_;
+  const Duration led = clock_.Monotonic() - leads_since_;
   return clock_base_ms_ + static_cast<uint64_t>(led.milliseconds());
 }
 
@@ -60,6 +60,9 @@ void MarkRecorder::NoteIssued(Timestamp first, Timestamp last) {
   if (!IsWanted() || (!unsaved_.empty() && last <= unsaved_.back().timestamp)) return;
   const int64_t now_ms = steps_.Read();
   std::optional<v1::ClockStep> step = steps_.Take();
+  // After a step, the same millisecond is another moment.
+  const bool same_moment =
+      !step.has_value() && !unsaved_.empty() && unsaved_.back().unix_ms == now_ms;
   if (step.has_value() && shard::FeaturesOf(meta_).clock_steps &&
       !GRAPHDB_MUTANT("rule-B5.records-steps")) {
     step->set_timestamp(first.value());
@@ -67,8 +70,7 @@ void MarkRecorder::NoteIssued(Timestamp first, Timestamp last) {
       unsaved_steps_.erase(unsaved_steps_.begin());
     unsaved_steps_.push_back(*std::move(step));
   }
-  if (!unsaved_.empty() &&
-      (unsaved_.back().unix_ms == now_ms || GRAPHDB_MUTANT("rule-B5.marks-each-millisecond"))) {
+  if (same_moment || (!unsaved_.empty() && GRAPHDB_MUTANT("rule-B5.marks-each-millisecond"))) {
     unsaved_.pop_back();
   }
   if (unsaved_.size() >= kUnsavedMarksMax) {
@@ -97,7 +99,7 @@ std::optional<v1::MetaRequest> MarkRecorder::TakeDueRequest(bool leads) {
     return std::nullopt;
   }
   // A former leader sends its marks at once, because those of its successor would hide them.
-  const Instant now = env_.clock.Monotonic();
+  const Instant now = clock_.Monotonic();
   const bool deposed = sent_as_leader_ && !leads;
   if (!deposed && sent_at_.has_value() && now - *sent_at_ < kStoreEvery) return std::nullopt;
   return TakeRequest(leads);
@@ -113,7 +115,7 @@ v1::MetaRequest MarkRecorder::TakeRequest(bool leads) {
   GRAPHDB_CHECK_SIM(std::ranges::is_sorted(unsaved_, {}, &shard::TimeMark::timestamp));
   GRAPHDB_CHECK_SIM(unsaved_.empty() ||
                     unsaved_.front().timestamp.value() > meta_.past().last_timestamp());
-  sent_at_ = env_.clock.Monotonic();
+  sent_at_ = clock_.Monotonic();
   sent_as_leader_ = leads;
   v1::MetaRequest request;
   v1::AddMarks& add = *request.mutable_add_marks();
@@ -128,14 +130,14 @@ v1::MetaRequest MarkRecorder::TakeRequest(bool leads) {
 absl::StatusOr<std::vector<shard::TimeMark>> MarkRecorder::FindTime(int64_t unix_ms) const {
   v1::PastState past = meta_.past();
   for (const v1::ClockStep& step : unsaved_steps_) {
-    GRAPHDB_RETURN_IF_ERROR(shard::AppendStep(env_.kv, step, &past));
+    GRAPHDB_RETURN_IF_ERROR(shard::AppendStep(engine_, step, &past));
   }
   const std::vector<v1::ClockStep> steps(past.steps().begin(), past.steps().end());
   std::vector<shard::TimeMark> marks;
   for (const shard::SteadyPeriod& period : shard::PeriodsOfTime(steps, unix_ms)) {
     std::optional<shard::TimeMark> mark = shard::LastMarkBefore(unsaved_, unix_ms, period);
     if (!mark.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(mark, shard::StoredMarkBefore(env_.kv, past, unix_ms, period));
+      GRAPHDB_ASSIGN_OR_RETURN(mark, shard::StoredMarkBefore(engine_, past, unix_ms, period));
     }
     if (mark.has_value() && (marks.empty() || marks.back() != *mark)) marks.push_back(*mark);
   }
@@ -151,12 +153,12 @@ absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) 
   } else if (request.has_from_timestamp()) {
     const Timestamp from(request.from_timestamp());
     if (from.value() <= past.last_timestamp()) {
-      GRAPHDB_ASSIGN_OR_RETURN(marks, shard::StoredMarksFrom(env_.kv, past, from));
+      GRAPHDB_ASSIGN_OR_RETURN(marks, shard::StoredMarksFrom(engine_, past, from));
     }
   }
   shard::TimeMark oldest;  // The past begins with the first mark that is stored.
   if (past.next_block() > 0) {
-    GRAPHDB_ASSIGN_OR_RETURN(const auto block, shard::ReadMarkBlock(env_.kv, past.kept_block()));
+    GRAPHDB_ASSIGN_OR_RETURN(const auto block, shard::ReadMarkBlock(engine_, past.kept_block()));
     oldest = block.front();
   }
   v1::FoundMarks found;
@@ -165,7 +167,7 @@ absl::StatusOr<v1::FoundMarks> MarkRecorder::Find(const v1::FindMarks& request) 
                                             : unsaved_.back().timestamp.value());
   found.mutable_oldest()->set_timestamp(oldest.timestamp.value());
   found.mutable_oldest()->set_unix_ms(oldest.unix_ms);
-  found.set_now_unix_ms(env_.clock.WallUnixMilliseconds());
+  found.set_now_unix_ms(clock_.WallUnixMilliseconds());
   found.set_clock_ms(std::max(ClockMs(), past.clock_ms()));
   found.set_replaced_at(std::max(meta_.history().forked_at(), meta_.copy().floor()));
   return found;

@@ -13,7 +13,8 @@
 #include "absl/status/statusor.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/replica/step_detector.h"
-#include "core/env/env.h"
+#include "core/env/clock.h"
+#include "core/env/kv_engine.h"
 #include "core/shard/time_marks.h"
 #include "proto/shard.pb.h"
 
@@ -22,8 +23,9 @@ namespace graphdb::cluster {
 class MarkRecorder {
  public:
   // `meta` is this node's view. All outlive the recorder.
-  MarkRecorder(const NodeOptions& options, env::Env& env, const v1::MetaStateView& meta)
-      : options_(options), env_(env), meta_(meta) {}
+  MarkRecorder(const NodeOptions& options, env::Clock& clock, const env::KvReader& engine,
+               const v1::MetaStateView& meta)
+      : options_(options), clock_(clock), engine_(engine), meta_(meta) {}
 
   void BecameLeader();
   void NoteIssued(Timestamp first, Timestamp last);
@@ -47,11 +49,12 @@ class MarkRecorder {
   absl::StatusOr<std::vector<shard::TimeMark>> FindTime(int64_t unix_ms) const;
 
   const NodeOptions& options_;
-  env::Env& env_;
+  env::Clock& clock_;
+  const env::KvReader& engine_;
   const v1::MetaStateView& meta_;
   std::vector<shard::TimeMark> unsaved_;
   std::vector<v1::ClockStep> unsaved_steps_;
-  StepDetector steps_{env_.clock};
+  StepDetector steps_{clock_};
   uint64_t last_stored_ = 0;  // PastState.last_timestamp, and when this node saw it change
   std::optional<Instant> last_stored_at_;
   // PastState.clock_ms when this node became the leader.

@@ -87,7 +87,7 @@ class MetaHost final : public StateMachine {
   shard::MetaApplyResult result_;
   v1::MetaStateView view_;
   shard::ShardMap map_;
-  MarkRecorder marks_{options_, env_, view_};
+  MarkRecorder marks_{options_, env_.clock, env_.kv, view_};
 
   Inbox<shard::MetaEvent> inbox_;
   std::vector<shard::MetaEffect> effects_;  // of the step under way
