@@ -32,7 +32,8 @@ bool IsHarmless(absl::string_view site) {
 }
 
 Violation Needless(NodeId node, absl::string_view what, absl::string_view absent) {
-  return {"cause", absl::StrCat(NodeName(node), " ", what, "; but ", absent), {.nodes = {node}}};
+  return Violation{
+      "cause", absl::StrCat(NodeName(node), " ", what, "; but ", absent), {.nodes = {node}}};
 }
 
 constexpr absl::string_view kIntact = "no device has failed, and no folder or config was changed";
@@ -40,14 +41,15 @@ constexpr absl::string_view kIntact = "no device has failed, and no folder or co
 }  // namespace
 
 bool CauseWatch::Damaged() const {
-  return world_.tampered() || world_.loop().choices().AnyHappened(
-                                  {kWriteError, kSyncError, kReadError, kNameError, kCorrupt,
-                                   kEngineError, kFlushError, kEngineRead, kShortRead});
+  return world_.incidents().tampered() || world_.options().mistake != Mistake::kNone ||
+         world_.loop().choices().AnyHappened({kWriteError, kSyncError, kReadError, kNameError,
+                                              kCorrupt, kEngineError, kFlushError, kEngineRead,
+                                              kShortRead});
 }
 
 bool CauseWatch::Disturbed() const {
   const NetworkCounters& lost = world_.fabric().counters();
-  return Damaged() || world_.disturbed() ||
+  return Damaged() || world_.incidents().disturbed() ||
          lost.dropped + lost.cut + lost.overflowed + lost.late + lost.reset > 0 ||
          world_.loop().choices().AnyHappened(
              {kStall, kEngineStall, kEngineBehind, kLost, kLate, kImpatient}) ||
@@ -55,12 +57,12 @@ bool CauseWatch::Disturbed() const {
 }
 
 // Other oracles judge a node that is refused because it is too old, removed or half restored.
-MaybeViolation CauseWatch::Judge(const World::Stop& stop) const {
+MaybeViolation CauseWatch::Judge(const Incidents::Stop& stop) const {
   if (absl::IsFailedPrecondition(stop.reason) || Damaged()) return std::nullopt;
   return Needless(stop.node, absl::StrCat("stopped with ", stop.reason.ToString()), kIntact);
 }
 
-MaybeViolation CauseWatch::Judge(const World::FailedCall& call) const {
+MaybeViolation CauseWatch::Judge(const Incidents::FailedCall& call) const {
   const v1::ErrorInfo& error = call.error;
   const auto code = static_cast<absl::StatusCode>(error.code());
   const auto answered = [&error] {
@@ -80,10 +82,10 @@ MaybeViolation CauseWatch::Judge(const World::FailedCall& call) const {
 }
 
 MaybeViolation CauseWatch::Look() {
-  for (const World::Stop& stop : world_.TakeStops()) {
+  for (const Incidents::Stop& stop : world_.incidents().TakeStops()) {
     if (auto violation = Judge(stop)) return violation;
   }
-  for (const World::FailedCall& call : world_.TakeFailedCalls()) {
+  for (const Incidents::FailedCall& call : world_.incidents().TakeFailedCalls()) {
     if (auto violation = Judge(call)) return violation;
   }
   return std::nullopt;

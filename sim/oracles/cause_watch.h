@@ -22,8 +22,8 @@ class CauseWatch {
   MaybeViolation Look();
 
  private:
-  MaybeViolation Judge(const World::Stop& stop) const;
-  MaybeViolation Judge(const World::FailedCall& call) const;
+  MaybeViolation Judge(const Incidents::Stop& stop) const;
+  MaybeViolation Judge(const Incidents::FailedCall& call) const;
   bool Damaged() const;
   bool Disturbed() const;
 

@@ -76,7 +76,7 @@ MaybeViolation Observer::LookAtLastEvent() {
     RecordInstall(world_, begun);
     if (auto v = durability_.OnInstall(begun.node, begun.group, begun.index)) return v;
   }
-  for (const World::TooOld& stopped : world_.TakeTooOld()) {
+  for (const Incidents::TooOld& stopped : world_.incidents().TakeTooOld()) {
     if (auto v = versions_.OnTooOld(stopped)) return v;
   }
   if (collected_.violation()) return collected_.violation();

@@ -114,7 +114,7 @@ bool VersionWatch::MayHaveSwitched(NodeId stopped, uint32_t beyond) const {
   return without <= (nodes - 1) / 2;
 }
 
-MaybeViolation VersionWatch::OnTooOld(const World::TooOld& stopped) const {
+MaybeViolation VersionWatch::OnTooOld(const Incidents::TooOld& stopped) const {
   const auto meta = groups_.find(kMetaGroup);
   const uint32_t version =
       meta == groups_.end() ? shard::kFirstClusterVersion : meta->second.version;

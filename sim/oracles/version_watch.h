@@ -32,7 +32,7 @@ class VersionWatch {
   // Likewise, at a leader of meta; `hears`: whether it must know what the member runs now.
   MaybeViolation LookAtProposals(NodeId node, const ReplicaView& view,
                                  absl::FunctionRef<bool(NodeId member)> hears);
-  MaybeViolation OnTooOld(const World::TooOld& stopped) const;
+  MaybeViolation OnTooOld(const Incidents::TooOld& stopped) const;
 
   // Whether meta and every shard of a run that upgrades are where the programs are.
   bool Switched() const;

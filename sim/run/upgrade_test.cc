@@ -56,7 +56,7 @@ class UpgradeTest : public ::testing::Test {
     Do(FaultKind::kDowngrade, kLast);
     Run(Duration::Seconds(5));
     EXPECT_GT(world_->self_halts(), 0u);
-    std::vector<World::TooOld> stopped = world_->TakeTooOld();
+    std::vector<Incidents::TooOld> stopped = world_->incidents().TakeTooOld();
     ASSERT_FALSE(stopped.empty()) << trace_;
     EXPECT_EQ(stopped[0].node, kLast);
     EXPECT_EQ(stopped[0].version, 1u);
@@ -172,7 +172,8 @@ TEST_F(UpgradeTest, AnOldProgramThatIsHandedNewerStateStops) {
   Run(Duration::Seconds(3));
   EXPECT_GT(world_->self_halts(), 0u);
   EXPECT_TRUE(absl::StrContains(trace_, "is at cluster version 2, this program knows")) << trace_;
-  for (const World::TooOld& stopped : world_->TakeTooOld()) EXPECT_EQ(stopped.version, 1u);
+  for (const Incidents::TooOld& stopped : world_->incidents().TakeTooOld())
+    EXPECT_EQ(stopped.version, 1u);
 }
 
 TEST_F(UpgradeTest, AnOldProgramIsNotAdmitted) {

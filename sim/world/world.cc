@@ -265,7 +265,6 @@ void World::Start(NodeId node, const std::function<void(Incarnation&)>& prepare)
   start_failure_ = started;
   NoteHalt(node, started);
   GiveUpIfLost(node, started);
-  NoteIfTooOld(node, started);
   Say(env::LogLevel::kError, life.actor, absl::StrCat("did not start: ", started.ToString()));
   loop_.End(life.actor);  // like a halt: Step buries it, the supervisor tries again
   // A drill starts nodes between two events, and the next event must not find this one up.
@@ -328,7 +327,7 @@ void World::OnRarePath() {
 }
 
 void World::NoteHalt(NodeId node, const absl::Status& reason) {
-  stops_.push_back({node, reason});
+  incidents_.NoteStop(node, slots_[node.value()].runs, reason);
   Halt& halt = slots_[node.value()].halt;
   const bool repeats = halt.count > 0 &&
                        IsSameHaltReason(halt.reason.ToString(), reason.ToString()) &&
@@ -358,7 +357,6 @@ void World::BuryTheHalted() {
     }
     ++self_halts_;
     GiveUpIfLost(NodeId(n), reason);
-    NoteIfTooOld(NodeId(n), reason);
     const bool replaced = cluster::IsReplaced(reason);
     // What made the node stop often takes the machine with it.
     Bury(NodeId(n), /*power=*/faults_on_ && loop_.Draw(kWorldActor) % 4 == 0);
@@ -370,7 +368,7 @@ void World::BuryTheHalted() {
 void World::Bury(NodeId node, bool power) {
   Slot& slot = slots_[node.value()];
   const Life life = slot.live->life;
-  disturbed_ = true;
+  incidents_.NoteDisturbance();
   Record(TraceEvent::Kind::kCrash, life.actor, life.incarnation, power ? "power" : "process");
   if (std::exchange(slot.armed, std::nullopt)) --armed_count_;
   slot.writes_identity = false;
@@ -501,9 +499,7 @@ void World::OnReply(uint64_t call, v1::ClientResponse response) {
   }
   CallResult result;
   const uint32_t client = found->second.client;
-  if (response.error().code() != 0) {
-    failed_calls_.push_back({found->second.gateway, response.error()});
-  }
+  incidents_.NoteAnswer(found->second.gateway, response.error());
   if (ClientFault(client, ChoiceKind::kLost, options_.clients.lost_ppm)) {
     result.kind = CallResult::Kind::kBroken;
     return Settle(call, std::move(result), "client.lost", call, BreakDelay(ClientActor(client)));

@@ -51,6 +51,7 @@
 #include "sim/scenario/run_options.h"
 #include "sim/world/applied_batches.h"
 #include "sim/world/halt.h"
+#include "sim/world/incidents.h"
 #include "sim/world/loaded_batches.h"
 #include "sim/world/milestones.h"
 #include "sim/world/program.h"
@@ -111,7 +112,7 @@ class World {
   bool Damaged(NodeId node) const { return slots_[node.value()].damage.has_value(); }
   // Plants damage in the node's engine, which counts as corrupted until its folders are emptied.
   bool Corrupt(NodeId node, Corruption corruption) {
-    tampered_ = true;
+    incidents_.NoteTampering();
     return slots_[node.value()].engine_store->Corrupt(std::move(corruption));
   }
   bool Corrupted(NodeId node) const { return slots_[node.value()].engine_store->corrupted(); }
@@ -129,7 +130,7 @@ class World {
     uint64_t moved_nodes = 0;  // as in ProgramOptions
   };
   ConfigChanges& config_changes(NodeId node) {
-    tampered_ = true;
+    incidents_.NoteTampering();
     return slots_[node.value()].config_changes;
   }
   void ReportFreeBytes(NodeId node, uint64_t bytes) {
@@ -254,22 +255,7 @@ class World {
   // down in order and had time left.
   std::vector<WaitingCall> TakeDeserted() { return std::exchange(deserted_, {}); }
 
-  // A call whose last response was an error, and a node that stopped or failed to start.
-  struct FailedCall {
-    NodeId gateway;
-    v1::ErrorInfo error;
-  };
-  struct Stop {
-    NodeId node;
-    absl::Status reason;
-  };
-  // Those since the last call.
-  std::vector<FailedCall> TakeFailedCalls() { return std::exchange(failed_calls_, {}); }
-  std::vector<Stop> TakeStops() { return std::exchange(stops_, {}); }
-  // Whether a node's folders, devices, config or program were changed in a way that may stop it.
-  bool tampered() const { return tampered_ || options_.mistake != Mistake::kNone; }
-  // Whether a node has crashed, stopped or been struck by an action of a fault plan.
-  bool disturbed() const { return disturbed_; }
+  Incidents& incidents() { return incidents_; }
 
   // The life on which a client's own timers run.
   Life ClientLife(uint32_t client);
@@ -285,12 +271,6 @@ class World {
   uint32_t ProgramVersion(NodeId node) const { return slots_[node.value()].runs; }
   uint32_t KnownVersion(NodeId node) const { return slots_[node.value()].known; }
   bool upgrades() const { return newest_ > options_.version; }
-  // Nodes that have stopped since the last call because their programs are too old.
-  struct TooOld {
-    NodeId node;
-    uint32_t version;  // what its program knows
-  };
-  std::vector<TooOld> TakeTooOld() { return std::exchange(too_old_, {}); }
   // Until when an operator has had leaders handed over so far: an order, or a drain.
   Duration handed_over_until() const { return handed_over_until_; }
   // Bumped at each start and crash: what is known of replicas must be read anew.
@@ -387,7 +367,6 @@ class World {
   void ChangeProgram(NodeId node, uint32_t version, Duration drain);
   // All nodes run the newest program that any of them has run.
   void FinishUpgrade();
-  void NoteIfTooOld(NodeId node, const absl::Status& why);
   // Whether the node's copies may go, and go now: who is left votes in every group.
   bool MayDamageNow(NodeId node) const;
   void GiveUpIfLost(NodeId node, const absl::Status& why);
@@ -454,12 +433,8 @@ class World {
   uint64_t self_halts_ = 0;
   Duration handed_over_until_;
   uint32_t newest_;  // of all programs so far
-  std::vector<TooOld> too_old_;
   std::vector<WaitingCall> deserted_;
-  std::vector<FailedCall> failed_calls_;
-  std::vector<Stop> stops_;
-  bool tampered_ = false;
-  bool disturbed_ = false;
+  Incidents incidents_;
 };
 
 }  // namespace graphdb::sim

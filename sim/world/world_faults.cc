@@ -217,14 +217,8 @@ void World::FinishUpgrade() {
   }
 }
 
-void World::NoteIfTooOld(NodeId node, const absl::Status& why) {
-  if (!shard::IsTooOld(why)) return;
-  GRAPHDB_COVER("world.old_program_stopped");
-  too_old_.push_back({node, slots_[node.value()].runs});
-}
-
 void World::Apply(const FaultAction& action) {
-  disturbed_ = true;
+  incidents_.NoteDisturbance();
   ++fault_counts_[absl::StrCat(action.forever ? "forever-" : "", FaultKindName(action.kind))];
   Say(env::LogLevel::kInfo, kWorldActor, ToText(action));
   Record(TraceEvent::Kind::kFault, kWorldActor, 0, trace_.recorder() ? ToText(action) : "");

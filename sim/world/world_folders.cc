@@ -45,7 +45,7 @@ void World::PutBack(NodeId node, const Folders& folders) {
 }
 
 void World::EmptyFolders(NodeId node) {
-  tampered_ = true;
+  incidents_.NoteTampering();
   slots_[node.value()].disk_state = SimDiskState();
   slots_[node.value()].engine_store = engines_();
   if (durable_listener_) durable_listener_(node, "", 0, "");

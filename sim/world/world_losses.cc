@@ -47,7 +47,7 @@ bool World::MayDamageNow(NodeId node) const {
 // Nobody knows it until the node starts again.
 void World::Damage(NodeId node, FaultKind how) {
   if (!MayDamageNow(node)) return;
-  tampered_ = true;
+  incidents_.NoteTampering();
   Slot& slot = slots_[node.value()];
   Random rng(StreamSeed(loop_.seed(), "world.rot", slot.starts));
   switch (how) {
@@ -91,14 +91,14 @@ void World::Misread(NodeId node) {
   bool has_a_log = false;  // the toy has none, and nothing to see it by
   VisitReplicas(node, [&has_a_log](const ReplicaView&) { has_a_log = true; });
   if (!has_a_log) return;
-  tampered_ = true;
+  incidents_.NoteTampering();
   Slot& slot = slots_[node.value()];
   Random rng(StreamSeed(loop_.seed(), "world.misread", slot.starts));
   if (slot.disk_state.Misread(rng)) Reboot(node, /*power=*/true);
 }
 
 void World::FillDisk(NodeId node, Duration amount) {
-  tampered_ = true;
+  incidents_.NoteTampering();
   slots_[node.value()].disk_faults.capacity_bytes = 0;
   slots_[node.value()].kv_faults.full = true;
   loop_.After(amount, world_life_, "world.fault", [this, node] {
