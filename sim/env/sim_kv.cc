@@ -235,9 +235,18 @@ void SimKv::MaybeStall() {
 }
 
 // Stalled changes only between two events, so a caller that asks first never writes during a stall.
-void SimKv::MaybeFallBehind() {
+void SimKv::MaybeFallBehind(const env::KvBatch& batch) {
   if (falling_behind_) return;
-  const bool drawn = faults_.behind_ppm != 0 && random_.Chance(faults_.behind_ppm, 1'000'000);
+  // As in RocksDB, bulk work such as the install of a snapshot is the likeliest cause.
+  constexpr size_t kBulkOps = 24;
+  constexpr uint32_t kBulkPpm = 250'000;
+  const auto is_range = [](const auto& op) { return op.kind == env::KvBatch::Kind::kDeleteRange; };
+  const bool drawn =
+      faults_.behind_ppm != 0 &&
+      random_.Chance(batch.ops().size() > kBulkOps || std::ranges::any_of(batch.ops(), is_range)
+                         ? std::max(kBulkPpm, faults_.behind_ppm)
+                         : faults_.behind_ppm,
+                     1'000'000);
   falling_behind_ =
       scheduler_.loop().choices().Happens(ChoiceKind::kEngineBehind, scheduler_.life().actor,
                                           kWorldActor, state_.behind_asked_++, drawn);
@@ -266,7 +275,7 @@ absl::Status SimKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   MaybeStall();
   // The meta group does not pause.
   if (stalled_ && shard != kMetaGroup) written_while_stalled_ = true;
-  MaybeFallBehind();
+  MaybeFallBehind(batch);
   if (Happens(ChoiceKind::kEngineError, faults_.write_error_ppm)) {
     GRAPHDB_COVER("sim_kv.sticky_error");
     sticky_ = absl::UnavailableError("engine: background error (injected)");

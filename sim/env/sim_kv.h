@@ -96,7 +96,7 @@ class SimKv final : public SimEngine {
   bool Happens(ChoiceKind kind, uint32_t ppm);
   void MaybeStall();
   void EndStallAfter(Duration time);
-  void MaybeFallBehind();
+  void MaybeFallBehind(const env::KvBatch& batch);
   void FinishFlush(uint64_t sequence, absl::Status status, Done done);
 
   SimScheduler& scheduler_;
