@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
 #include "core/cluster/node/node.h"
+#include "sim/env/mutants_on.h"
 #include "sim/model/batches.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/procedures.h"
@@ -123,16 +124,29 @@ class GrayDrill {
     return Rate(read, time, kThinkTime / 5);
   }
 
-  // The successful requests per second of one client.
+  static uint64_t WaitsForReservations() {
+    std::map<std::string, uint64_t> hits = CoverCounts();
+    return hits["txn.commit_yields"] + hits["txn.refused_by_reservation"];
+  }
+
+  // The successful requests per second of one client. A workload's transaction may reserve all
+  // nodes while its client thinks (rule T10), so requests are left out during which a write waited.
   double Rate(v1::ClientRequest request, Duration time, Duration think) {
     request.set_timeout_ms(1000);
-    const Duration begun = world_.now();
+    const Duration ends = world_.now() + time;
+    Duration measured;
     int succeeded = 0;
-    while (console_.ok() && world_.now() < begun + time) {
-      if (Succeeded(console_.Call(console_.DrawGateway(), request))) ++succeeded;
+    while (console_.ok() && world_.now() < ends) {
+      const Duration begun = world_.now();
+      const uint64_t waits = WaitsForReservations();
+      const bool ok = Succeeded(console_.Call(console_.DrawGateway(), request));
+      const bool counts = WaitsForReservations() == waits;
       console_.RunFor(think);
+      if (!counts) continue;
+      succeeded += ok ? 1 : 0;
+      measured = measured + (world_.now() - begun);
     }
-    return succeeded * 1e3 / static_cast<double>((world_.now() - begun).milliseconds() + 1);
+    return succeeded * 1e3 / static_cast<double>(measured.milliseconds() + 1);
   }
 
   std::map<ShardId, Progress> Look() const {
