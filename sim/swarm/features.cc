@@ -7,6 +7,7 @@
 #include "sim/swarm/swarm_forever.h"
 #include "sim/swarm/swarm_members.h"
 #include "sim/swarm/swarm_upgrades.h"
+#include "sim/swarm/threshold_draw.h"
 
 namespace graphdb::sim {
 namespace {
@@ -198,7 +199,8 @@ void DrawCopies(Random&, RunOptions* options) {
 
 // The cluster of this run only has to start.
 template <Epilogue kEpilogue>
-void DrawOnlyEpilogue(Random&, RunOptions* options) {
+void DrawOnlyEpilogue(Random& rng, RunOptions* options) {
+  if (kEpilogue == Epilogue::kRaft && rng.Chance(2, 3)) DrawThresholds(rng, options);
   options->nodes = 1;
   options->shards = 1;
   options->duration = Duration::Milliseconds(100);

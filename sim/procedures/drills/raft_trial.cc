@@ -3,6 +3,7 @@
 #include "core/env/random.h"
 #include "core/raft/harness/random_run.h"
 #include "sim/procedures/drills/log_trial.h"
+#include "sim/replica_trials/replica_trials.h"
 
 namespace graphdb::sim {
 
@@ -24,7 +25,8 @@ bool TryRaftGroups(Deployment& deployment) {
                            "a Raft group committed nothing after its faults ended:" + run.stalled);
   }
   const std::string lost = TryLogCrashes(rng.Next());
-  return lost.empty() || deployment.Fail("durability", "the Raft log after a crash: " + lost);
+  if (!lost.empty()) return deployment.Fail("durability", "the Raft log after a crash: " + lost);
+  return deployment.Check(Side::kCluster, TryReplicaParts(rng));
 }
 
 }  // namespace graphdb::sim

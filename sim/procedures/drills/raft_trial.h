@@ -1,6 +1,7 @@
 // Plays random runs of single Raft groups (core/raft/harness/random_run.h). They have no nodes or
 // clients, so they reach many more elections, truncations and config changes than a cluster does.
-// A trial of the log on disk follows (log_trial.h).
+// Trials of the log on disk (log_trial.h) and of the parts of a replica (sim/replica_trials)
+// follow.
 //
 // Deterministic thread only.
 #pragma once

@@ -1,0 +1,16 @@
+#include "sim/replica_trials/replica_trials.h"
+
+namespace graphdb::sim {
+
+MaybeViolation TryReplicaParts(Random& rng) {
+  constexpr int kRounds = 2;
+  for (int round = 0; round < kRounds; ++round) {
+    for (const auto trial : {&TryCommits, &TryImportSteps, &TryMetaEntries, &TryRetries,
+                             &TryShortLists, &TryClockSteps, &TrySnapshotTurns}) {
+      if (auto violation = trial(rng)) return violation;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace graphdb::sim
