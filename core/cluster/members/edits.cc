@@ -92,7 +92,9 @@ class Editor {
     if (node == next_.members_size()) next_.add_members()->set_name(name);
     next_.set_edited(true);
     Activate(node);
-    return SetAddresses(node, change);
+    GRAPHDB_RETURN_IF_ERROR(SetAddresses(node, change));
+    // A removed node may return with its old addresses, which another node may have taken since.
+    return CheckAddressesAreFree(next_.members(node));
   }
 
   absl::Status Replace(const v1::NodeChange& change) {
@@ -304,6 +306,13 @@ class Editor {
     if (member.raft_address() == member.client_address()) {
       return absl::InvalidArgumentError("the Raft address and the client address must differ");
     }
+    GRAPHDB_RETURN_IF_ERROR(CheckAddressesAreFree(member));
+    member.set_address_revision(member.address_revision() + 1);
+    next_.set_edited(true);
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckAddressesAreFree(const Member& member) const {
     for (const Member& other : next_.members()) {
       if (&other == &member || other.standing() == Member::REMOVED) continue;
       for (const std::string& address : {member.raft_address(), member.client_address()}) {
@@ -312,8 +321,6 @@ class Editor {
             absl::StrCat(address, " is already an address of ", other.name()));
       }
     }
-    member.set_address_revision(member.address_revision() + 1);
-    next_.set_edited(true);
     return absl::OkStatus();
   }
 

@@ -112,6 +112,16 @@ class EditsTest : public ::testing::Test {
   std::set<NodeId> down_;
 };
 
+TEST_F(EditsTest, ARemovedNodeCannotReturnToAnAddressThatIsTaken) {
+  Found(3, 3);
+  const std::string add = "add { name: 'n4' raft_address: 'r:4' client_address: 'c:4' }";
+  EXPECT_EQ(Edit(add), "");
+  EXPECT_EQ(Edit("drain: 'n4'"), "");
+  EXPECT_EQ(Edit("remove: 'n4'"), "");
+  EXPECT_EQ(Edit("add { name: 'n5' raft_address: 'r:4' client_address: 'c:5' }"), "");
+  EXPECT_EQ(Edit(add), "r:4 is already an address of n5");
+}
+
 TEST_F(EditsTest, ANodeThatIsDownReceivesNothing) {
   Found(6, 3);
   down_ = {NodeId(5)};
