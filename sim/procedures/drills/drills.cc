@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/cover.h"
 #include "core/shard/cluster_version.h"
+#include "sim/cluster_trials/cluster_trials.h"
 #include "sim/procedures/drills/archive_trial.h"
 #include "sim/procedures/drills/neo4j_trial.h"
 #include "sim/procedures/drills/procedures.h"
@@ -130,6 +131,7 @@ class Drills final : public Activity {
       if (!TryNeo4jCopy(deployment_, factory_)) return false;
     } else if (options_.epilogue == Epilogue::kRaft) {
       if (!TryRaftGroups(deployment_)) return false;
+      if (!deployment_.Check(Side::kCluster, TryClusterParts(options_.seed))) return false;
     } else if (options_.epilogue != Epilogue::kNone) {
       return WipeFounder(deployment_, options_.epilogue == Epilogue::kWipeCutOffFounder);
     }

@@ -48,9 +48,9 @@ _INNER = {
 }
 # The order inside sim, with the same meaning. A test may use any package, to run whole clusters.
 _SIM = [{"tripwire"}, {"env"}, {"check", "mutants"}, {"model", "scenario"},
-        {"swarm", "statements"}, {"world"}, {"oracles"}, {"deployment", "replica_trials"},
-        {"bolt"},
-        {"client", "examples"}, {"history"}, {"workload"}, {"procedures/drills"},
+        {"swarm", "statements"}, {"world"}, {"oracles"}, {"deployment"}, {"bolt"},
+        {"client", "examples"}, {"history", "cluster_trials", "replica_trials"}, {"workload"},
+        {"procedures/drills"},
         {"procedures/migration"}, {"procedures/standard", "procedures/live"}, {"run"},
         {"serve", "exhaustive", "explore", "shrink", "explain"}, {"rehearse"}, {"trial"}, {"tool"},
         {"cypher", "rocks_lane"}]
