@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/cover.h"
-#include "core/cluster/node/node.h"
 #include "sim/env/mutants_on.h"
 #include "sim/model/batches.h"
 #include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/procedures.h"
 
 namespace graphdb::sim {
@@ -221,10 +221,6 @@ class GrayDrill {
     }
   }
 
-  std::string WhyNotReady(NodeId node) {
-    return world_.Up(node) ? world_.program(node)->cluster_node()->WhyNotReady() : "it is down";
-  }
-
   // A replica that lacks what was committed seconds ago is not current.
   void CheckCurrent(const v1::ClusterHealth& health, const std::map<ShardId, Progress>& earlier) {
     for (const v1::GroupHealth& shown : health.groups()) {
@@ -263,11 +259,12 @@ class GrayDrill {
     CheckCurrent(status.health(), earlier);
     for (const NodeId node : ailment_ == Ailment::kAllDisksSlow ? console_.nodes() : healthy_) {
       const auto fault = status.nodes(static_cast<int>(node.value())).fitness().fault();
-      expect(fault == v1::NodeFitness::NONE && (WhyNotReady(node).empty() || LacksSnapshot(node)),
-             NodeName(node) + " is blamed: " + WhyNotReady(node));
+      expect(fault == v1::NodeFitness::NONE &&
+                 (WhyNotReady(world_, node).empty() || LacksSnapshot(node)),
+             NodeName(node) + " is blamed: " + WhyNotReady(world_, node));
     }
     if (ailment_ > Ailment::kFreezes) return;
-    expect(!WhyNotReady(victim_).empty(), Name() + " is ready");
+    expect(!WhyNotReady(world_, victim_).empty(), Name() + " is ready");
     for (const v1::NodeDuty& duty : status.health().nodes()) {
       const bool needed = duty.node() != Name() && console_.nodes().size() <= 4;
       expect(!needed || !duty.needed_by().empty(),

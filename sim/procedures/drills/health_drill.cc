@@ -8,7 +8,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/cluster/node/node.h"
 #include "sim/procedures/drills/drills.h"
 #include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/membership_answers.h"
@@ -43,16 +42,10 @@ class HealthDrill {
     return console_.Insist(MembersCommand("list: true")).admin().membership();
   }
 
-  // The answer of /readyz.
-  std::string WhyNotReady(NodeId node) {
-    Program* const program = world_.program(node);
-    return program == nullptr ? "it is down" : program->cluster_node()->WhyNotReady();
-  }
-
   void AwaitReadiness(const std::vector<NodeId>& nodes, bool ready) {
     console_.Eventually([&]() -> MaybeViolation {
       for (const NodeId node : nodes) {
-        const std::string why = WhyNotReady(node);
+        const std::string why = WhyNotReady(world_, node);
         if (why.empty() == ready) continue;
         const std::string what = ready ? " is not ready: " + why : " is ready without a meta group";
         return Violation{"", NodeName(node) + what, {.nodes = {node}}};
@@ -204,8 +197,9 @@ class HealthDrill {
       oracle_.CheckOnce();
     }
     const bool ready =
-        console_.RunUntil(Console::kPatience, [&] { return WhyNotReady(node).empty(); });
-    if (!console_.Expect(ready, NodeName(node) + " does not become ready: " + WhyNotReady(node)))
+        console_.RunUntil(Console::kPatience, [&] { return WhyNotReady(world_, node).empty(); });
+    if (!console_.Expect(ready,
+                         NodeName(node) + " does not become ready: " + WhyNotReady(world_, node)))
       return;
     GRAPHDB_COVER("drill.health_node_replaced");
     const HealthOracle::Groups& groups = oracle_.Look();
@@ -229,7 +223,7 @@ class HealthDrill {
         console_.Send(console_.DrawGateway(), MembersCommand("balance { on_every_node: true }"));
     const auto drops_out = [this](NodeId node) {
       if (!world_.Up(node) || !world_.program(node)->Server().ready) return false;
-      return absl::StrContains(WhyNotReady(node), "has not received");
+      return absl::StrContains(WhyNotReady(world_, node), "has not received");
     };
     const bool dropped = console_.RunUntil(
         kNodeNotices, [&] { return absl::c_any_of(console_.nodes(), drops_out); });

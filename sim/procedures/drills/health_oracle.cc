@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/cluster/node/node.h"
 
 namespace graphdb::sim {
 namespace {
@@ -35,6 +36,10 @@ Violation WrongHealth(const std::string& what, const v1::ClusterHealth& health, 
 }
 
 }  // namespace
+
+std::string WhyNotReady(World& world, NodeId node) {
+  return world.Up(node) ? world.program(node)->cluster_node()->WhyNotReady() : "it is down";
+}
 
 bool HealthOracle::Group::HasMajorityWithout(uint64_t nodes) const {
   return 2 * std::popcount(voters & holders & ~nodes) > std::popcount(voters);

@@ -14,6 +14,9 @@
 
 namespace graphdb::sim {
 
+// The answer of /readyz. It is empty if the node is ready.
+std::string WhyNotReady(World& world, NodeId node);
+
 class HealthOracle {
  public:
   // Nodes are bits.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "core/base/cover.h"
 #include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/membership_answers.h"
 #include "sim/procedures/drills/procedures.h"
 
@@ -137,6 +138,9 @@ class MembersDrill {
     const NodeId node = world_.LeaderOf(ShardId(0)).value_or(NodeId(0));
     console_.Note(absl::StrCat("stop ", NodeName(node), " gracefully"));
     console_.Strike(FaultKind::kDrain, node, kDrainLimit);
+    console_.RunFor(Duration::Milliseconds(1));
+    console_.Expect(!WhyNotReady(world_, node).empty(),
+                    NodeName(node) + " is ready while it shuts down", {.nodes = {node}});
     const bool stopped = console_.RunUntil(kDrainLimit / 2, [&] { return !world_.Up(node); });
     console_.Expect(stopped, NodeName(node) + " did not hand over its groups promptly",
                     {.nodes = {node}});

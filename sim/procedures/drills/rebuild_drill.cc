@@ -80,6 +80,14 @@ class RebuildDrill {
                                     (shown.health() == v1::UNREACHABLE) == (node == victim_);
                            });
     });
+    ExpectReport("cluster_status { outages: true }", [this](const v1::AdminResponse& answer) {
+      const auto lasts = [this](const v1::Outage& outage) {
+        return outage.node() == name_ && outage.ended_unix_ms() == 0;
+      };
+      return absl::c_all_of(answer.cluster_status().nodes(), [&](const v1::NodeStatus& shown) {
+        return absl::c_count_if(shown.outages(), lasts) == (shown.name() == name_ ? 0 : 1);
+      });
+    });
     ExpectReport("check_shard_map {}", [this](const v1::AdminResponse& answer) {
       const v1::ShardMapCheck& check = answer.shard_map_check();
       return check.nodes_unreachable_size() == 1 && check.nodes_unreachable(0) == name_ &&

@@ -110,8 +110,11 @@ class RecoverDrill {
       case 1:
         return CypherCommand("MATCH (d:Doomed) WITH d LIMIT 3 DETACH DELETE d");
       case 2:
+      case 5:
         return CypherCommand("MATCH (:Doomed)-[r]->() WITH r LIMIT 3 DELETE r");
       case 3:
+      case 6:
+      case 7:
         return CypherCommand(
             "MATCH (a:Doomed), (b:Doomed) WITH a, b LIMIT 4 CREATE (a)-[:DOOMED]->(b)");
       case 4:

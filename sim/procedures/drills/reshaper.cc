@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "proto/peer.pb.h"
+#include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/membership_answers.h"
 #include "sim/procedures/drills/stored_graph.h"
 
@@ -391,17 +392,26 @@ Task<void> Reshaper::CheckRefusalOfWrites() {
   const uint32_t nodes = world_.options().nodes;
   for (uint32_t n = 0; n < nodes; ++n) world_.ReportFreeBytes(NodeId(n), kMinFreeBytes - 1);
   co_await Sleep(kNewsSpread);
-  v1::ClientRequest request;
-  request.set_timeout_ms(static_cast<uint32_t>(kNewsSpread.milliseconds()));
-  request.mutable_batch()->add_ops()->mutable_delete_node()->set_id(UINT32_MAX);
+  // None of them would change the graph. Only the last one does not count as a write.
+  std::vector<v1::ClientRequest> requests = {{},
+                                             CypherCommand("MATCH (n:Absent) DELETE n"),
+                                             AdminCommand("import { batch {} }"),
+                                             CypherCommand("RETURN 1")};
+  requests[0].mutable_batch()->add_ops()->mutable_delete_node()->set_id(UINT32_MAX);
   const NodeId gateway = DrawNode();
   const bool awake = world_.Awake(gateway);
-  const CallResult result = co_await Call(gateway, request);
-  const v1::ErrorReason reason = result.response.error().reason();
-  if (awake && result.kind == CallResult::Kind::kAnswered && reason != v1::DISK_FULL &&
-      reason != v1::UNAVAILABLE_SHARD && reason != v1::DRAINING) {
-    Fail(gateway, "did not refuse a write although every disk is full");
+  for (v1::ClientRequest& request : requests) {
+    request.set_timeout_ms(static_cast<uint32_t>(kNewsSpread.milliseconds()));
+    const CallResult result = co_await Call(gateway, request);
+    const v1::ErrorReason reason = result.response.error().reason();
+    if (awake && result.kind == CallResult::Kind::kAnswered && reason != v1::UNAVAILABLE_SHARD &&
+        reason != v1::DRAINING && (reason == v1::DISK_FULL) == (&request == &requests.back())) {
+      Fail(gateway, "does not refuse exactly the writes while every disk is full: " +
+                        request.ShortDebugString());
+    }
   }
+  co_await Sleep(kPoll * 2);
+  if (awake && WhyNotReady(world_, gateway).empty()) Fail(gateway, "is ready with a full disk");
   for (uint32_t n = 0; n < nodes; ++n) world_.ReportFreeBytes(NodeId(n), UINT64_MAX);
   co_await Sleep(kNewsSpread);
 }

@@ -13,11 +13,13 @@
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/cluster/api/scrub_verdict.h"
+#include "core/cluster/node/node.h"
 #include "core/graph/codec.h"
 #include "core/shard/cluster_version.h"
 #include "core/storage/element_keys.h"
 #include "sim/model/snapshot_graph.h"
 #include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/procedures/drills/stored_graph.h"
 
@@ -75,18 +77,25 @@ class DamageDrill {
   void Run() {
     if (!WriteMarkedNodes()) return;
     const uint64_t dice = console_.rng().Below(10);
-    if (dice == 0) return DamageTheLastCopy();
-    if (dice == 1) return DamageAMajority();
-    if (dice <= 3 && console_.nodes().size() == 3) return DamageOneOfTwo();
-    if (dice == 4 && shard::Features{world_.options().version}.integrity) {
-      return MiscountEverywhere();
+    if (dice == 0) {
+      DamageTheLastCopy();
+    } else if (dice == 1) {
+      DamageAMajority();
+    } else if (dice <= 3 && console_.nodes().size() == 3) {
+      DamageOneOfTwo();
+    } else if (dice != 4 || !CanRecount()) {
+      DamageAndHealOne();
     }
-    DamageAndHealOne();
+    if (console_.ok() && CanRecount() && (dice == 4 || console_.rng().Chance(1, 4))) {
+      MiscountEverywhere();
+    }
   }
 
  private:
   using Keys = std::map<std::string, std::string>;
   enum class Harm : uint8_t { kAlter, kOmit, kOmitDerived, kUnreadable };
+
+  bool CanRecount() const { return shard::Features{world_.options().version}.integrity; }
 
   // ---- the truth ----
 
@@ -210,6 +219,23 @@ class DamageDrill {
     });
   }
 
+  // A replica that has contradicted its own counts is compared without a request (rule D2).
+  void ExpectScrubAfterRead(NodeId victim) {
+    console_.Note("stats --digest");
+    const CallResult result = console_.Call(victim, AdminCommand("stats { digest: true }"));
+    console_.ExpectAnswer(!result.response.admin().stats().replicas_equal(),
+                          "a replica that lacks nodes is called equal", result);
+    if (result.response.error().reason() != v1::WRONG_STATE) return;
+    console_.Eventually([&]() -> MaybeViolation {
+      Program* const program = world_.program(victim);
+      if (program != nullptr &&
+          program->cluster_node()->scrub().record().damage().ByteSizeLong() != 0) {
+        return std::nullopt;
+      }
+      return Violation{"", "a replica with wrong counts is not compared", {.nodes = {victim}}};
+    });
+  }
+
   // With one of three nodes down, a comparison cannot judge a replica that was found to differ.
   void ExpectBlameWithoutVerdict(NodeId victim) {
     console_.Note("scrub while an intact node is down");
@@ -312,8 +338,11 @@ class DamageDrill {
     // Before a scrub, nothing can tell an altered value from a true one.
     if (harm != Harm::kAlter) ExpectExactSnapshotOrError();
     if (harm == Harm::kAlter) CountIntactThrough(console_.DrawGateway());
+    if (harm == Harm::kOmit && !damaged_[victim]) ExpectScrubAfterRead(victim);
     if (console_.rng().Chance(1, 2)) writes_.WriteDurably(1);
     ExpectFindings();
+    console_.Expect(!WhyNotReady(world_, victim).empty(),
+                    NodeName(victim) + " is damaged, but ready", {.nodes = {victim}});
     if (console_.rng().Chance(1, 3)) console_.Reboot(victim);
     ExpectExactSnapshotOrError();
     if (console_.nodes().size() == 3 && harm != Harm::kUnreadable && console_.rng().Chance(1, 2)) {

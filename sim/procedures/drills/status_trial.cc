@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "sim/client/operator.h"
+#include "sim/procedures/drills/health_oracle.h"
 
 namespace graphdb::sim {
 namespace {
@@ -171,7 +172,7 @@ std::optional<v1::ClientResponse> Ask(Deployment& deployment, NodeId asked, cons
                                                     }});
 }
 
-// The names of those that call themselves other than healthy; unset: no answer.
+// The names of those that call themselves other than healthy or ready; unset: no answer.
 std::optional<std::string> Ailing(Deployment& deployment, NodeId asked) {
   const auto answer = Ask(deployment, asked, "cluster_status {}");
   if (!answer) return std::nullopt;
@@ -179,6 +180,11 @@ std::optional<std::string> Ailing(Deployment& deployment, NodeId asked) {
   for (const v1::NodeStatus& node : answer->admin().cluster_status().nodes()) {
     if (node.health() == v1::HEALTHY) continue;
     absl::StrAppend(&names, names.empty() ? "" : ", ", node.name());
+  }
+  for (uint32_t n = 0; n < deployment.outside().options().nodes; ++n) {
+    const std::string why = WhyNotReady(deployment.outside(), NodeId(n));
+    if (why.empty()) continue;
+    absl::StrAppend(&names, names.empty() ? "" : ", ", NodeName(NodeId(n)), " (", why, ")");
   }
   return names;
 }

@@ -1,4 +1,4 @@
-// An upgrade in which a node goes back, with or without a hold, or rotations of the cluster key.
+// An upgrade in which a node goes back, with or without a hold, and rotations of the cluster key.
 #include <string>
 #include <vector>
 
@@ -23,6 +23,11 @@ class UpgradeDrill {
     if (dice % 2 == 1) GoBackMidway();
     if (dice == 2) RotateKey();
     if (dice == 2 && console_.rng().Chance(1, 3)) RotateKey();
+    if (dice == 2 && !world_.upgrades()) HoldAndFinalize();
+    if (dice % 2 == 1) {
+      AwaitWhole(console_);
+      RotateKey();
+    }
     writes_.Check(console_.DrawNode());
   }
 

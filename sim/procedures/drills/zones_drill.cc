@@ -31,7 +31,8 @@ class ZonesDrill {
       AssignZones();
     }
     Balance();
-    if (!console_.ok() || console_.rng().Chance(1, 2)) return;
+    if (!console_.ok() || (console_.rng().Chance(1, 2) && console_.nodes().size() == kZones))
+      return;
     console_.Insist(MembersCommand(absl::StrCat("repair_after_ms: ", kRepairAfter.milliseconds())));
     console_.nodes().size() > kZones&& console_.rng().Chance(1, 2) ? LoseANode() : LoseAZone();
     // A node that returned a little later than the others would be repaired with good reason.
