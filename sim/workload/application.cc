@@ -7,6 +7,7 @@
 #include "sim/model/version_history.h"
 #include "sim/oracles/requests.h"
 #include "sim/scenario/live_plan.h"
+#include "sim/workload/trials/trials.h"
 
 namespace graphdb::sim {
 
@@ -66,7 +67,10 @@ bool Application::Check() {
           deployment_.Check(Side::kCluster, CheckTimeOrder(driver_.answers()))) &&
          absl::c_all_of(deployment_.sides(),
                         [this](Side side) { return CheckTransactions(side); }) &&
-         CheckCountsOfMigration();
+         CheckCountsOfMigration() &&
+         absl::c_all_of(options_.workloads, [this](const WorkloadSpec& spec) {
+           return deployment_.Check(Side::kCluster, RunTrialsOf(spec.name, options_.seed));
+         });
 }
 
 bool Application::CheckRetryRecords() {

@@ -6,52 +6,14 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/bolt/wire_values.h"
 
 namespace graphdb::sim {
 namespace {
 
 using Request = BoltTrial::Request;
-using Entries = std::vector<std::pair<std::string, v1::Value>>;
 
-constexpr uint8_t kSuccessAnswer = 0x70;
-constexpr uint8_t kRecordAnswer = 0x71;
-constexpr uint8_t kIgnoredAnswer = 0x7e;
-constexpr uint8_t kFailureAnswer = 0x7f;
 constexpr char kInvalidRequest[] = "Neo.ClientError.Request.Invalid";
-constexpr std::pair<const char*, uint8_t> kRequestTags[] = {
-    {"HELLO", 0x01},     {"RESET", 0x0f},    {"RUN", 0x10},     {"BEGIN", 0x11},
-    {"COMMIT", 0x12},    {"ROLLBACK", 0x13}, {"DISCARD", 0x2f}, {"PULL", 0x3f},
-    {"TELEMETRY", 0x54}, {"ROUTE", 0x66},    {"LOGON", 0x6a},   {"LOGOFF", 0x6b}};
-
-v1::Value WireInteger(int64_t number) {
-  v1::Value value;
-  value.set_int_value(number);
-  return value;
-}
-
-v1::Value WireText(const std::string& text) {
-  v1::Value value;
-  value.set_string_value(text);
-  return value;
-}
-
-v1::Value WireMap(const Entries& entries) {
-  v1::Value value;
-  v1::MapValue* const map = value.mutable_map_value();
-  for (const auto& [key, item] : entries) {
-    v1::MapEntry* const entry = map->add_entries();
-    entry->set_key(key);
-    *entry->mutable_value() = item;
-  }
-  return value;
-}
-
-const v1::Value& WireEntry(const v1::Value& map, absl::string_view key) {
-  for (const v1::MapEntry& entry : map.map_value().entries()) {
-    if (entry.key() == key) return entry.value();
-  }
-  return v1::Value::default_instance();
-}
 
 // Its size or its number is next to one at which the encoding changes.
 v1::Value DrawBoundaryValue(Random& rng) {
@@ -62,7 +24,7 @@ v1::Value DrawBoundaryValue(Random& rng) {
   if (kind == 0) return WireText(std::string(static_cast<size_t>(size), 's'));
   if (kind == 1) value.set_bytes_value(std::string(static_cast<size_t>(size), '\xb1'));
   if (kind == 2) value.mutable_list_value();
-  Entries entries;
+  WireEntries entries;
   for (int64_t i = 0; i < size && (kind == 2 || kind == 3); ++i) {
     if (kind == 2) value.mutable_list_value()->add_items()->set_int_value(i);
     if (kind == 3) entries.emplace_back(absl::StrCat(1'000 + i), WireInteger(i));
@@ -328,10 +290,7 @@ BoltTrial::BoltTrial(const ProtocolPlace& place, Random& rng) {
   ProtocolPlace next = place;
   for (int left = 30; left > 0 && model.state != SessionModel::kClosed; --left, ++next.first_mark) {
     Request& request = requests_.emplace_back(Request{.name = DrawRequestName(model, rng)});
-    WireMessage message{0, DrawFields(next, model, rng, &request)};
-    for (const auto& [name, tag] : kRequestTags) {
-      if (request.name == name) message.tag = tag;
-    }
+    WireMessage message{TagOfRequest(request.name), DrawFields(next, model, rng, &request)};
     const uint64_t flaw = request.name == "RESET" ? UINT64_MAX : rng.Below(120);
     if (flaw == 0) message.fields.emplace_back();
     std::string& bytes = dialogue_.messages.emplace_back(EncodeWireMessage(message, dialect_, rng));
