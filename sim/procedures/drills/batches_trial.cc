@@ -23,6 +23,8 @@ constexpr uint32_t kShortLifePeriods = 4;
 constexpr uint32_t kShortRetentionPeriodsMax = 8;
 constexpr uint32_t kOutlastsOutagePeriods = 60;
 
+enum class EarlyEnd : uint8_t { kError, kTimeout, kTermination };
+
 std::string DrivingRead(int pause_ms) {
   std::string text;
   for (int group = 0; group < kBatchedGroups; ++group) {
@@ -44,11 +46,37 @@ class BatchesTrial {
                                  knobs.version_retention_periods <= kShortRetentionPeriodsMax;
     const bool bears_outage =
         std::min(knobs.txn_life_periods, knobs.dedupe_retention_periods) >= kOutlastsOutagePeriods;
-    const uint64_t dice = console_.rng().Below(4);
-    if (dice == 0) return EndEarly();
-    if (dice == 1) return OutlastTheTimeout();
+    for (const EarlyEnd end : {EarlyEnd::kError, EarlyEnd::kTimeout, EarlyEnd::kTermination}) {
+      EndEarly(end);
+    }
     if (short_retention) return OutlastTheRetention();
-    if (bears_outage) OutlastAnOutage();
+    if (!bears_outage || console_.rng().Chance(1, 3)) return OutlastTheTimeout();
+    OutlastAnOutage();
+  }
+
+  // The gateway gives up on the commit that is under way, and must settle it after the outage.
+  void SettleABatch() {
+    const NodeKnobs& knobs = world_.options().knobs;
+    if (std::min(knobs.txn_life_periods, knobs.dedupe_retention_periods / 2) <
+        kOutlastsOutagePeriods) {
+      return;
+    }
+    console_.Note("lose the outcome of a batch");
+    constexpr int kBatches = 40;
+    const Console::Pending call = Begin(CypherCommand(
+        absl::StrCat("UNWIND range(1, ", kBatches,
+                     ") AS i CALL (i) { CREATE (:Settled {i: i}) } IN TRANSACTIONS OF 1 ROW")));
+    const std::string count = "MATCH (n:Settled) RETURN count(n)";
+    bool has_begun = false;
+    while (console_.ok() && !has_begun && !call->has_value()) has_begun = Number(count) > 0;
+    if (!has_begun) return;
+    console_.RunFor(console_.rng().UniformDuration(Duration::Milliseconds(5)));
+    console_.Isolate(gateway_);
+    console_.RunUntil(Duration::Seconds(20), [&call] { return call->has_value(); });
+    console_.Calm();
+    const CallResult result = console_.Await(call);
+    console_.ExpectAnswer(Succeeded(result), "a statement in batches did not finish", result);
+    console_.ExpectEqual("the nodes of all batches", kBatches, Number(count));
   }
 
  private:
@@ -150,17 +178,40 @@ class BatchesTrial {
     AwaitWhole(console_);
   }
 
-  void EndEarly() {
+  // It is repeated, because a listing may miss the statement.
+  void TerminateOnceItWrites(const std::string& label, const Console::Pending& call) {
+    while (console_.ok() && !call->has_value()) {
+      console_.RunFor(Console::kPoll);
+      if (Number(absl::StrCat("MATCH (n:", label, ") RETURN count(n)")) == 0) continue;
+      const v1::ClientResponse listed = console_.Insist(CypherCommand(
+          absl::StrCat("SHOW TRANSACTIONS YIELD transactionId, currentQuery WHERE currentQuery "
+                       "STARTS WITH 'UNWIND' AND currentQuery CONTAINS '",
+                       label, "'")));
+      for (const v1::Row& row : listed.rows().rows()) {
+        const CallResult result = console_.Settle(CypherCommand(
+            absl::StrCat("TERMINATE TRANSACTION '", row.values(0).string_value(), "'")));
+        const bool refused = absl::StrContains(result.response.DebugString(), "cannot be stopped");
+        console_.ExpectAnswer(!refused, "a statement in batches cannot be terminated", result);
+      }
+    }
+  }
+
+  void EndEarly(EarlyEnd end) {
     console_.Note("end a statement between its batches");
-    const bool times_out = console_.rng().Chance(1, 2);
+    const std::string label = absl::StrCat("Unfinished", static_cast<int>(end));
     v1::ClientRequest request = CypherCommand(absl::StrCat(
-        "UNWIND range(1, 200) AS i CALL (i) { CALL apoc.util.sleep(10) CREATE (:Unfinished {x: 1 / "
-        "(i - ",
-        times_out ? 0 : console_.rng().Between(1, 9), ")}) } IN TRANSACTIONS OF 2 ROWS"));
-    if (times_out) request.set_timeout_ms(static_cast<uint32_t>(console_.rng().Between(20, 400)));
-    const CallResult result = console_.Await(Begin(request));
+        "UNWIND range(1, 2000) AS i CALL (i) { CALL apoc.util.sleep(10) CREATE (:", label,
+        " {x: 1 / (i - ", end == EarlyEnd::kError ? console_.rng().Between(1, 9) : 0,
+        ")}) } IN TRANSACTIONS OF 2 ROWS"));
+    if (end == EarlyEnd::kTimeout) {
+      request.set_timeout_ms(static_cast<uint32_t>(console_.rng().Between(20, 400)));
+    }
+    const Console::Pending call = Begin(request);
+    if (end == EarlyEnd::kTermination) TerminateOnceItWrites(label, call);
+    const CallResult result = console_.Await(call);
     const v1::ErrorInfo& error = result.response.error();
-    const auto found = static_cast<uint64_t>(Number("MATCH (n:Unfinished) RETURN count(n)"));
+    const auto found =
+        static_cast<uint64_t>(Number(absl::StrCat("MATCH (n:", label, ") RETURN count(n)")));
     const uint64_t batches = error.batches().batches();
     const bool is_true = found >= 2 * batches &&
                          found <= 2 * (batches + error.batches().in_doubt()) &&
@@ -183,5 +234,7 @@ class BatchesTrial {
 }  // namespace
 
 void TryBatches(Console& console) { BatchesTrial(console).Run(); }
+
+void TryBatchInDoubt(Console& console) { BatchesTrial(console).SettleABatch(); }
 
 }  // namespace graphdb::sim

@@ -12,5 +12,7 @@ namespace graphdb::sim {
 
 // The cluster must be whole.
 void TryBatches(Console& console);
+// Each batch takes effect once, although an outage hides the outcome of one.
+void TryBatchInDoubt(Console& console);
 
 }  // namespace graphdb::sim

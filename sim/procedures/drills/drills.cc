@@ -9,6 +9,7 @@
 #include "core/shard/cluster_version.h"
 #include "sim/cluster_trials/cluster_trials.h"
 #include "sim/procedures/drills/archive_trial.h"
+#include "sim/procedures/drills/commands_trial.h"
 #include "sim/procedures/drills/neo4j_trial.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/procedures/drills/raft_trial.h"
@@ -139,6 +140,9 @@ class Drills final : public Activity {
     if (console_ && options_.drill == Drill::kScrub) DrillDamage(*console_);
     if (console_ && AwaitsOtherBackup()) DrillBackup(*console_);
     if (!deployment_.ended() && !world_.bucket().store.objects.empty()) TryBackups();
+    if (!deployment_.ended() && !console_ && TriesCommands()) {
+      TryCommands(console_.emplace(deployment_, "statements"));
+    }
     return !deployment_.ended();
   }
 
@@ -146,12 +150,20 @@ class Drills final : public Activity {
   // Follows every run that has had a backup.
   void TryBackups() {
     if (!deployment_.Check(Side::kCluster, TryArchives(options_.seed))) return;
-    const bool is_plain = options_.drill == Drill::kNone && options_.epilogue == Epilogue::kNone &&
-                          options_.reshape_mean == Duration() && !deployment_.has_source() &&
-                          options_.version == shard::kNewestClusterVersion;
-    if (is_plain && options_.backup_keep != Duration() && CanBeMended()) {
+    if (IsPlain() && options_.backup_keep != Duration() && CanBeMended()) {
       TryStoppedBackup(console_.emplace(deployment_, "backup"));
     }
+  }
+
+  bool IsPlain() const {
+    return options_.drill == Drill::kNone && options_.epilogue == Epilogue::kNone &&
+           options_.reshape_mean == Duration() && !deployment_.has_source() &&
+           options_.version == shard::kNewestClusterVersion;
+  }
+
+  bool TriesCommands() {
+    constexpr uint64_t kOneRunIn = 12;
+    return StreamSeed(options_.seed, "commands", 0) % kOneRunIn == 0 && IsPlain() && CanBeMended();
   }
 
   bool FollowsMigration() const {

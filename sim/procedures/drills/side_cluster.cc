@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/shard/cluster_version.h"
+#include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
 

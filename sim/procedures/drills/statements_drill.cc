@@ -34,6 +34,12 @@ constexpr char kEndlessExpression[] =
 constexpr char kShortOnAWorker[] =
     "RETURN size([i IN range(1, 400) WHERE size(range(i, i + 260)) > 0])";
 
+// The ways in which a transaction ends are numbered. The lower ones are those of Interrupt.
+constexpr uint64_t kCommitEnding = 6;
+constexpr uint64_t kReadOnlyEnding = 7;
+
+enum class Stall : uint8_t { kTimesOut, kIsTerminated, kIsResumed };
+
 // A request whose client reads its responses only when the drill lets it.
 struct Stream {
   std::optional<size_t> unread = 0;  // unset: the client has gone
@@ -61,29 +67,27 @@ class StatementsDrill {
   explicit StatementsDrill(Console& console)
       : console_(console), world_(console.world()), gateway_(console.DrawNode()) {}
 
-  void Run() {
+  void Run(bool small_budget) {
     // The counters are exact only if the workloads use the other gateways. The restart ends what
     // they have left open here.
-    const bool small_budget = console_.rng().Chance(1, 4);
     world_.Reserve(gateway_, Console::kClient);
     if (small_budget) world_.config_changes(gateway_).memory_budget_bytes = kBudgetBytes;
     console_.Reboot(gateway_);
     AwaitWhole(console_);
     // The transactions update this node. A new node could conflict with an id that a client chose.
     console_.Insist(CypherCommand("MERGE (:DrillSlot)"));
-    EndATransaction();
     if (small_budget) {
       ExceedTheBudget();
       CrowdTheBudget();
     } else {
-      EndATransaction();
-      StallAReader();
-    }
-    if (console_.rng().Chance(1, 3)) CheckOtherAnswers();
-    if (!small_budget && console_.rng().Chance(1, 2)) {
+      for (uint64_t ending = 0; ending <= kReadOnlyEnding; ++ending) EndATransaction(ending);
+      for (const Stall stall : {Stall::kTimesOut, Stall::kIsTerminated, Stall::kIsResumed}) {
+        StallAReader(stall);
+      }
+      CheckOtherAnswers();
       TimeOutAnExpression();
       OccupyTheWorkers();
-      if (console_.rng().Chance(1, 2)) OverloadTheWorkers();
+      OverloadTheWorkers();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -179,10 +183,10 @@ class StatementsDrill {
     return console_.Call(gateway_, request);
   }
 
-  void EndATransaction() {
+  void EndATransaction(uint64_t ending) {
     console_.Note("open a transaction");
     v1::ClientRequest request;
-    const bool read_only = console_.rng().Chance(1, 8);
+    const bool read_only = ending == kReadOnlyEnding;
     request.mutable_begin()->set_read_only(read_only);
     request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
     const StreamRef begun = Open(request, 0);
@@ -196,8 +200,8 @@ class StatementsDrill {
     } else {
       console_.ExpectAnswer(Succeeded(written), "a step of a transaction failed", written);
     }
-    const bool commits = !read_only && console_.rng().Chance(1, 7);
-    if (!read_only && !commits) Interrupt(*begun);
+    const bool commits = ending == kCommitEnding;
+    if (!read_only && !commits) Interrupt(*begun, ending);
     request.mutable_commit();
     const CallResult committed = Step(*begun, request, 2);
     if (commits) {
@@ -212,10 +216,9 @@ class StatementsDrill {
                           "a transaction has another effect than was reported", found);
   }
 
-  void Interrupt(Stream& begun) {
+  void Interrupt(Stream& begun, uint64_t dice) {
     const std::string id = ExpectListed(begun, "BEGIN", "Running");
     const uint64_t stopped_before = Work().stopped_total;
-    const uint64_t dice = console_.rng().Below(6);
     v1::ClientRequest request;
     if (dice == 0) {
       GRAPHDB_COVER("drill.idle_transaction");
@@ -254,25 +257,25 @@ class StatementsDrill {
                           "a slow reader did not get its whole result", result);
   }
 
-  void StallAReader() {
+  void StallAReader(Stall stall) {
     console_.Note("leave a result unread");
-    const uint64_t dice = console_.rng().Below(8);
     const uint64_t slow_before = Work().slow_total;
     v1::ClientRequest request = ManyRows();
-    if (dice < 3) request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
+    if (stall == Stall::kTimesOut)
+      request.set_timeout_ms(static_cast<uint32_t>(kTransactionTimeout.milliseconds()));
     const StreamRef stream = Open(request, SIZE_MAX);
     console_.RunFor(kPromptly);
     const std::string id = ExpectListed(*stream, request.query().text(), "Waiting for the client");
-    if (dice < 3) {
+    if (stall == Stall::kTimesOut) {
       console_.ExpectError(console_.Await(stream->last), v1::TIMED_OUT,
                            "the read timed out after 1500 ms while it waited for the client");
       ExpectEndAfter(*stream, kTransactionTimeout);
-    } else if (dice < 5) {
+    } else if (stall == Stall::kIsTerminated) {
       Terminate(id, "Transaction terminated.");
       console_.ExpectError(console_.Await(stream->last), v1::TERMINATED, "the read was stopped");
     } else {
       // The default timeout does not count the time in which the client does not read.
-      if (dice == 5) console_.RunFor(kDefaultTimeout + kDefaultTimeout / 8);
+      if (console_.rng().Chance(1, 2)) console_.RunFor(kDefaultTimeout + kDefaultTimeout / 8);
       stream->unread = 0;
       ExpectAllRows(*stream);
     }
@@ -447,8 +450,10 @@ class StatementsDrill {
 }  // namespace
 
 void DrillStatements(Console& console) {
-  StatementsDrill(console).Run();
-  AwaitWhole(console);
+  for (const bool small_budget : {false, true}) {
+    if (console.ok()) StatementsDrill(console).Run(small_budget);
+    AwaitWhole(console);
+  }
   if (console.ok()) TryBatches(console);
 }
 
