@@ -426,9 +426,8 @@ GraphQuestion QuestionOfExpansion(txn::ExpandSpec spec) {
           [spec](const Asking& asking) { return AskForSteps(asking, spec); }};
 }
 
-GraphQuestion DrawGraphQuestion(Random& rng, const PlainGraph& model, bool may_order) {
-  const std::vector<graph::IndexDefinition> indexes = IndexesForQuestions();
-  const graph::IndexDefinition& index = OneOf(rng, indexes);
+GraphQuestion DrawGraphQuestion(Random& rng, const PlainGraph& model,
+                                const graph::IndexDefinition& index, bool may_order) {
   if (rng.Below(3) != 0) {
     if (index.kind == graph::IndexKind::kFullText) return DrawWordQuestion(rng, index);
     if (index.kind == graph::IndexKind::kVector) return DrawVectorQuestion(rng, index);

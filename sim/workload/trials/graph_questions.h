@@ -43,6 +43,8 @@ graph::PropertyMap DrawSearchedProperties(Random& rng);
 
 GraphQuestion QuestionOfNode(ElementId id);
 GraphQuestion QuestionOfExpansion(txn::ExpandSpec spec);
-GraphQuestion DrawGraphQuestion(Random& rng, const PlainGraph& model, bool may_order);
+// It often searches `index`, if that is a full-text or vector index.
+GraphQuestion DrawGraphQuestion(Random& rng, const PlainGraph& model,
+                                const graph::IndexDefinition& index, bool may_order);
 
 }  // namespace graphdb::sim

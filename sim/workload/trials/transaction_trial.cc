@@ -113,7 +113,7 @@ class TransactionTrial {
     if (rng_.Below(one_in) != 0) co_return;
     const uint64_t kind = rng_.Below(10);
     if (kind < 2) {
-      const std::string& name = OneOf(rng_, indexes_).name;
+      const std::string& name = (kind == 0 ? favorite_ : OneOf(rng_, indexes_)).name;
       if (listed_.erase(name) == 0) listed_.insert(name);
       co_await PublishIndexes();
     } else if (kind < 4) {
@@ -147,7 +147,8 @@ class TransactionTrial {
 
   Task<void> AskAnything(ModeledTransaction& transaction) {
     const bool may_order = listed_.contains(indexes_[0].name) && shards_.IsBuilt();
-    return Ask(transaction, DrawGraphQuestion(rng_, transaction.view, may_order));
+    const graph::IndexDefinition& index = rng_.Below(3) != 0 ? favorite_ : OneOf(rng_, indexes_);
+    return Ask(transaction, DrawGraphQuestion(rng_, transaction.view, index, may_order));
   }
 
   Task<void> ReadHistory() {
@@ -289,6 +290,8 @@ class TransactionTrial {
   TrialReport& report_;
   LocalShards shards_;
   const std::vector<graph::IndexDefinition> indexes_ = IndexesForQuestions();
+  // Most searches use it, so that they meet what the earlier ones have left in the leaders' memory.
+  const graph::IndexDefinition& favorite_ = OneOf(rng_, indexes_);
   std::set<std::string> listed_;  // the names of the indexes in the schema
   PlainGraph graph_;
   std::vector<std::pair<Timestamp, PlainGraph>> history_;  // that can still be read
