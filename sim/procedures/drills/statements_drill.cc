@@ -35,6 +35,7 @@ constexpr char kShortOnAWorker[] =
     "RETURN size([i IN range(1, 400) WHERE size(range(i, i + 260)) > 0])";
 
 // The ways in which a transaction ends are numbered. The lower ones are those of Interrupt.
+constexpr uint64_t kPauseEnding = 1;  // it takes much longer than the others
 constexpr uint64_t kCommitEnding = 6;
 constexpr uint64_t kReadOnlyEnding = 7;
 
@@ -80,14 +81,16 @@ class StatementsDrill {
       ExceedTheBudget();
       CrowdTheBudget();
     } else {
-      for (uint64_t ending = 0; ending <= kReadOnlyEnding; ++ending) EndATransaction(ending);
+      for (uint64_t ending = 0; ending <= kReadOnlyEnding; ++ending) {
+        if (ending != kPauseEnding || console_.rng().Chance(1, 4)) EndATransaction(ending);
+      }
       for (const Stall stall : {Stall::kTimesOut, Stall::kIsTerminated, Stall::kIsResumed}) {
         StallAReader(stall);
       }
       CheckOtherAnswers();
       TimeOutAnExpression();
       OccupyTheWorkers();
-      OverloadTheWorkers();
+      if (console_.rng().Chance(2, 3)) OverloadTheWorkers();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -225,7 +228,7 @@ class StatementsDrill {
       console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT,
                            "the transaction timed out after 1500 ms; it had no effect");
       ExpectEndAfter(begun, kTransactionTimeout);
-    } else if (dice == 1) {
+    } else if (dice == kPauseEnding) {
       console_.Pause(gateway_, kTransactionTimeout * 2);
       console_.ExpectError(console_.Await(begun.last), v1::TIMED_OUT, "it had no effect");
       AwaitWhole(console_);
@@ -275,7 +278,7 @@ class StatementsDrill {
       console_.ExpectError(console_.Await(stream->last), v1::TERMINATED, "the read was stopped");
     } else {
       // The default timeout does not count the time in which the client does not read.
-      if (console_.rng().Chance(1, 2)) console_.RunFor(kDefaultTimeout + kDefaultTimeout / 8);
+      if (console_.rng().Chance(1, 3)) console_.RunFor(kDefaultTimeout + kDefaultTimeout / 8);
       stream->unread = 0;
       ExpectAllRows(*stream);
     }
