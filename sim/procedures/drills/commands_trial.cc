@@ -111,12 +111,12 @@ class CommandsTrial {
     const std::vector<absl::Span<const SchemaLine>> scripts = {kCollisions, kOtherKinds, kLookups,
                                                                kNeo4jNames};
     for (const SchemaLine& line : console_.Pick(scripts)) Follow(line);
-    const uint64_t dice = console_.rng().Below(10);
+    const uint64_t dice = console_.rng().Below(8);
     if (dice < 2) UseMetadata();
     if (dice == 2 || dice == 3) RetryInVain();
     if (dice >= 4 && dice < 7) AwaitBuilds();
     if (dice == 7) RetryLate();
-    if (dice > 7) TryBatchInDoubt(console_);
+    if (console_.ok() && console_.nodes().size() > 1) TryBatchInDoubt(console_);
   }
 
  private:
