@@ -192,7 +192,7 @@ absl::StatusOr<std::optional<Page>> Source::ReadPage(Kind kind, const std::vecto
   const Position end{kind, ranges.back().last + 1};
   const bool can_shrink = ranges.front().first != ranges.back().last;
   Page page;
-  const absl::Status status = Insist([&](BoltClient& client) {
+  absl::Status status = Insist([&](BoltClient& client) {
     if (!GRAPHDB_MUTANT("rule-M12.page-starts-over") || page.end != end) page = {.end = end};
     size_t bytes = 0;
     const auto add = [&](absl::string_view row) {
@@ -202,7 +202,7 @@ absl::StatusOr<std::optional<Page>> Source::ReadPage(Kind kind, const std::vecto
     return client.Run(read, add).status();
   });
   if (status.ok()) return page;
-  if (!absl::IsResourceExhausted(status)) return status;  // NOLINT(performance-no-automatic-move)
+  if (!absl::IsResourceExhausted(status)) return status;
   if (can_shrink) return std::nullopt;
   return Page{
       .end = end,

@@ -50,12 +50,12 @@ absl::StatusOr<Url> ParseUrl(absl::string_view text) {
         "the URL must not contain a login, which other users could see in the list of processes; "
         "use --from-user and --from-password-file");
   }
-  const absl::Status invalid = absl::InvalidArgumentError(absl::StrCat(
+  absl::Status invalid = absl::InvalidArgumentError(absl::StrCat(
       "got '", text.substr(0, text.find('?')), absl::StrContains(text, '?') ? "?..." : "",
       "', expected a URL such as neo4j://HOST:7687, whose scheme is neo4j or bolt, "
       "with +s or +ssc for TLS, and which has no path or query"));
   std::optional<Url> url = TakeScheme(&text);
-  if (!url.has_value()) return invalid;  // NOLINT(performance-no-automatic-move)
+  if (!url.has_value()) return invalid;
   absl::ConsumeSuffix(&text, "/");
   const size_t colon = absl::EndsWith(text, "]") ? absl::string_view::npos : text.rfind(':');
   const absl::string_view port =
@@ -63,7 +63,7 @@ absl::StatusOr<Url> ParseUrl(absl::string_view text) {
   uint32_t number = 0;
   if (!IsHost(text.substr(0, colon)) || !absl::SimpleAtoi(port, &number) || number == 0 ||
       number > UINT16_MAX) {
-    return invalid;  // NOLINT(performance-no-automatic-move)
+    return invalid;
   }
   url->address = absl::StrCat(text.substr(0, colon), ":", number);
   return *url;
