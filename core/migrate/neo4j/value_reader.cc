@@ -45,6 +45,7 @@ ValueReader::Head ValueReader::ReadHead() {
   // The last two bits of the marker give the length of the number that follows.
   const auto family = static_cast<uint8_t>(marker == kOfFloat ? marker : marker & ~3);
   const size_t size = marker == kOfFloat ? 8 : size_t{1} << (marker & 3);
+  if (size == 8 && family > kOfInteger) Fail();  // no size has 64 bits
   uint64_t number = 0;
   for (const char byte : Raw(size)) number = number << 8 | static_cast<uint8_t>(byte);
   if (family == kOfInteger) {
