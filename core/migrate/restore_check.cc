@@ -33,7 +33,11 @@ KeyRange AllElements() {
 absl::Status Pause(const VersionCursor& cursor, std::vector<KeyRange>* ranges) {
   GRAPHDB_RETURN_IF_ERROR(cursor.status());
   if (cursor.Valid()) {
-    GRAPHDB_CHECK_SIM(cursor.version().key > ranges->back().begin) << "the step has read nothing";
+    // A key that has lost its last bytes sorts after the keys that it is a prefix of. The next
+    // step would begin before them, and might never get further.
+    if (cursor.version().key <= ranges->back().begin) {
+      return absl::DataLossError("the key of an entry is malformed");
+    }
     ranges->back().begin = std::string(cursor.version().key);
   } else {
     ranges->pop_back();

@@ -212,13 +212,30 @@ class FolderTrial {
     return all;
   }
 
+  // Spoils the form of the version's value, or adds a copy under a malformed key.
+  void PutMalformed(std::string key, const VersionHistory::Version& version, env::KvBatch* batch) {
+    std::string record = *version.record;
+    const uint64_t dice = rng_.Below(7);
+    if (dice < 2) {
+      const std::string value = dice == 0 ? "" : std::string(1, '\0') + "x";
+      return batch->Put(storage::VersionedKey(key, version.at), value);
+    }
+    if (dice == 2) record.replace(0, 1, "\2");
+    if (dice == 3) record.resize(record.empty() ? 1 : rng_.Below(record.size()));
+    if (dice == 4) key.pop_back();
+    if (dice == 5) key.push_back('x');
+    if (dice == 6) key[storage::kKeyHeadBytes + 1] ^= 1;
+    storage::PutVersion(batch, key, version.at, record);
+  }
+
   // Damages the graph or the marker, or lets a node run.
   void Disturb() {
     if (damaged_ || node_has_run_) return;
     const VersionHistory::State& graph = files_.At(source_, marker_->to_seq);
     const auto& [key, version] = *std::next(graph.begin(), rng_.Below(graph.size()));
     env::KvBatch batch;
-    const uint64_t dice = rng_.Below(10);
+    const uint64_t dice = rng_.Below(14);
+    if (dice > 9) PutMalformed(key, version, &batch);
     if (dice == 0) batch.Put(storage::VersionedKey(key, version.at), "damaged");
     if (dice == 1) storage::PutTombstone(&batch, key, version.at);
     if (dice == 2) storage::PutTombstone(&batch, key, marker_->to_seq.Next());
