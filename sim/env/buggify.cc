@@ -11,6 +11,7 @@ namespace {
 constexpr const char* kSites[] = {
     "client.reads_slowly",
     "client.seems_gone",
+    "cluster.backup_answer_lost",
     "cluster.call_fails",
     "cluster.early_compaction",
     "cluster.early_flush",

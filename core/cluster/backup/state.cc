@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/notes.h"
@@ -78,6 +79,17 @@ void AddActivity(const v1::BackupState& state, v1::BackupStatus* status) {
 }
 
 }  // namespace
+
+Task<absl::StatusOr<v1::MetaStateView>> Update(const control::Context& context,
+                                               v1::MetaStateView meta, Edit edit) {
+  const uint64_t revision = meta.backup().revision();
+  auto update = control::UpdateCell<v1::BackupState>(context, std::move(meta), std::move(edit));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await std::move(update));
+  if (meta.backup().revision() != revision && GRAPHDB_BUGGIFY("cluster.backup_answer_lost")) {
+    co_return absl::UnavailableError("the meta group has not answered");
+  }
+  co_return meta;
+}
 
 v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms) {
   const v1::BackupState& state = meta.backup();

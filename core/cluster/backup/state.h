@@ -19,10 +19,8 @@ namespace graphdb::cluster::backup {
 using Edit = control::CellEdit<v1::BackupState>;
 using StoreRef = std::shared_ptr<env::ObjectStore>;
 
-inline Task<absl::StatusOr<v1::MetaStateView>> Update(const control::Context& context,
-                                                      v1::MetaStateView meta, Edit edit) {
-  return control::UpdateCell<v1::BackupState>(context, std::move(meta), std::move(edit));
-}
+Task<absl::StatusOr<v1::MetaStateView>> Update(const control::Context& context,
+                                               v1::MetaStateView meta, Edit edit);
 
 v1::BackupStatus StatusOf(const v1::MetaStateView& meta, int64_t now_unix_ms);
 
