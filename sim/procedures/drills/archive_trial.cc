@@ -15,6 +15,7 @@
 #include "core/cluster/backup/period.h"
 #include "core/cluster/backup/piece_reader.h"
 #include "core/cluster/backup/route.h"
+#include "sim/procedures/drills/part_trials.h"
 #include "sim/procedures/drills/synthetic_backup.h"
 
 namespace graphdb::sim {
@@ -85,6 +86,7 @@ class ArchiveTrial {
       own_.Fork(/*by_copy=*/rng_.Chance(5, 6));
     }
     CheckInventory();
+    if (rng_.Chance(1, 4)) VerifyBesidePruning();
     CheckNewest();
     for (uint64_t at = 1; at <= own_.last().value() + 1 && !violation_; ++at) {
       CheckMoment(Timestamp(at));
@@ -141,6 +143,7 @@ class ArchiveTrial {
       checked_ = !own_.harmed();
     }
     if (rng_.Chance(1, checked_ ? 12 : 2)) CheckTarget();
+    if (!losses_.empty() && rng_.Chance(1, 3)) RepeatALoss();
     if (checked_) CheckPeriod();
   }
 
@@ -171,7 +174,7 @@ class ArchiveTrial {
     const std::optional<v1::BackupRange> before = Period();
     const uint64_t losses = state.losses();
     const auto loss = survey.Compare(state.fulls(), Timestamp(), before);
-    if (loss.has_value()) archive::RecordLoss(*loss, 0, &state);
+    if (loss.has_value()) archive::RecordLoss(losses_.emplace_back(*loss), 0, &state);
     if (!own_.harmed()) Compare<std::string>("the loss", "none", loss ? loss->what : "none");
     const std::optional<v1::BackupRange> after = Period();
     const bool narrowed = before && (!after || after->DebugString() != before->DebugString());
@@ -182,6 +185,16 @@ class ArchiveTrial {
               way.size() == 1 && !way[0]->damaged);
     }
     checked_ = true;
+  }
+
+  // A finding that arrives again, and late, must not widen the period.
+  void RepeatALoss() {
+    const v1::BackupRange before = Period().value_or(v1::BackupRange());
+    archive::RecordLoss(losses_[rng_.Below(losses_.size())], 0, &own_.state());
+    const std::optional<v1::BackupRange> after = Period();
+    Compare("that a late finding widens the period", false,
+            after && (after->first().timestamp() < before.first().timestamp() ||
+                      after->last().timestamp() > before.last().timestamp()));
   }
 
   void CheckPeriod() {
@@ -243,6 +256,35 @@ class ArchiveTrial {
     if (has_problem || !(own_.harmed() || other_.harmed())) {
       Compare("that `backup verify` finds a problem", has_problem, inventory.problem_count() > 0);
     }
+  }
+
+  // Pruning removes the early pieces after they have been listed, which is no damage.
+  void VerifyBesidePruning() {
+    const Timestamp horizon(1 + rng_.Below(own_.last().value()));
+    env::MemoryObjectStore store;
+    store.objects = store_.objects;
+    int refreshes = 0;
+    std::set<std::string> observed;
+    archive::InventoryOptions options{.verify = true};
+    options.history = own_.history();
+    options.refresh = [&] {
+      ++refreshes;
+      for (const Stored& stored : own_.pieces()) {
+        if (stored.piece.to < horizon) store.objects.erase(stored.piece.ObjectName());
+      }
+      return archive::Finished(absl::OkStatus());
+    };
+    options.is_expired = [&](const std::string&, bool, Timestamp to) {
+      return refreshes > 1 && to < horizon;
+    };
+    options.on_fault = [&](const archive::Fault& one) { observed.insert(one.piece.ObjectName()); };
+    env::RunBlocking(archive::TakeInventory(store, options), nullptr).IgnoreError();
+    std::set<std::string> expected;
+    for (const Stored& stored : own_.pieces()) {
+      if (stored.damaged && stored.piece.to >= horizon) expected.insert(stored.piece.ObjectName());
+    }
+    Compare("the damaged pieces that are kept", absl::StrJoin(expected, " "),
+            absl::StrJoin(observed, " "));
   }
 
   void CheckInventory() {
@@ -355,7 +397,8 @@ class ArchiveTrial {
   SyntheticBackup own_{store_, rng_, std::string(32, '7'), 1'000'000};
   SyntheticBackup other_{store_, rng_, std::string(32, rng_.Chance(1, 2) ? '0' : 'f'), 1'000'007};
   std::vector<archive::Fault> faults_;  // of the last verification
-  bool checked_ = true;                 // the state knows of every loss that matters to its period
+  std::vector<archive::Loss> losses_;
+  bool checked_ = true;  // the state knows of every loss that matters to its period
   MaybeViolation violation_;
 };
 
@@ -366,7 +409,8 @@ MaybeViolation TryArchives(uint64_t seed) {
   for (int target = 0; target < kTargetsPerTrial; ++target) {
     if (MaybeViolation found = ArchiveTrial(rng).Run(/*forks=*/target == 0)) return found;
   }
-  return std::nullopt;
+  if (MaybeViolation found = TryBackupTimes(rng)) return found;
+  return TryBackupStates(rng);
 }
 
 }  // namespace graphdb::sim

@@ -81,6 +81,7 @@ class ImportTrial {
     if (straggler_) terminal_.Await(straggler_);
     if (auto violation = Judge()) return violation;
     GRAPHDB_COVER("run.imported");
+    if (auto violation = WriteWhileAnImportBegins()) return violation;
     for (int i = 0; i < kFenceRounds; ++i) {
       if (auto violation = FenceAmongWrites()) return violation;
       if (auto violation = SnapshotAmongWrites()) return violation;
@@ -282,6 +283,33 @@ class ImportTrial {
     last_read_ = stats->admin().stats().timestamp();
     return CompareStats("import", "the graph during an import", stats->admin().stats(),
                         files_.Write(copy.source, {}, copy.through, false).digest);
+  }
+
+  // Rule M1: of a first write and the beginning of an import, only one succeeds. The write comes
+  // earlier in each round, so that it finally falls between the two inspections of the cluster.
+  MaybeViolation WriteWhileAnImportBegins() {
+    snapshot::SnapshotHeader header =
+        files_.Write(possible_.begin()->source, {}, Timestamp(1), false).header;
+    header.to_seq = Timestamp(1'000);
+    v1::AdminRequest begin;
+    *begin.mutable_import() = migrate::BeginRequest(header, /*can_sort=*/false);
+    for (uint64_t lead = 40 + rng_.Below(20); lead > 0 && !machine_.ended(); lead = lead * 2 / 3) {
+      begin.mutable_import()->set_run(++run_);
+      const Operator::Pending import = terminal_.Send(Side::kCluster, kOnly, AdminCommand(begin));
+      RunEvents(lead - 1);
+      const bool written =
+          Succeeded(terminal_.Await(terminal_.Send(Side::kCluster, kOnly, NewNodes())));
+      const CallResult begun = terminal_.Await(import);
+      if (written && Succeeded(begun))
+        return Violation{"import", "an import has begun over a write"};
+      if (!written || IsTransient(begun)) {
+        migrate::AbortImport(terminal_.AdminCall(), ++run_).IgnoreError();
+      }
+      if (written) break;
+    }
+    const CallResult later = terminal_.Ask(NewNodes());
+    if (later.response.error().reason() != v1::WRITES_DISABLED) return std::nullopt;
+    return Violation{"import", "a refused import keeps the cluster from taking writes"};
   }
 
   // Rule M2, while writes and an earlier `readonly disable` are under way.

@@ -126,6 +126,7 @@ class LedgerTrial {
 
   void Run() {
     if (rng_.Chance(2, 3)) MeetStrangers();
+    if (rng_.Chance(1, 4)) MeetRefusals();
     if (rng_.Chance(1, 4)) RunOvertaken();
     for (uint64_t left = 1 + rng_.Below(4); left > 0; --left) RunDisturbed();
     store_.AwaitAbandoned();
@@ -178,6 +179,20 @@ class LedgerTrial {
     GRAPHDB_ASSIGN_OR_RETURN(const std::vector<Ledger> found, Ledger::FindUnfinished(command));
     for (const Ledger& ledger : found) GRAPHDB_RETURN_IF_ERROR(ledger.Remove(command));
     return absl::OkStatus();
+  }
+
+  void MeetRefusals() {
+    store_.Note("an import may not begin, and then has a batch that is refused");
+    const LedgerCommand calm(store_, [] { return true; });
+    const absl::Status refusal = absl::PermissionDeniedError("not now");
+    store_.Expect(ledger_.Open(calm, [&refusal] { return refusal; }).status() == refusal,
+                  "an import has begun without consent");
+    ExpectGraph(0, 0);
+    store_.ExpectOk(ledger_.Open(calm, [] { return absl::OkStatus(); }).status());
+    store_.Expect(absl::IsUnknown(ledger_.Commit(0, BatchOf(rows_), calm)),
+                  "the refusal of a relationship without its nodes is not passed on");
+    store_.ExpectOk(Abort(calm));
+    ExpectGraph(0, 0);
   }
 
   // An equal command runs from its start to its end between two early requests of this one.

@@ -89,12 +89,24 @@ Neo4jGraph::Neo4jGraph(Random& rng) : rng_(rng), has_block_format_(rng.Chance(1,
 }
 
 void Neo4jGraph::Write() {
-  if (rng_.Chance(1, 3)) {
-    SwapProperties(rng_.Chance(1, 2) ? &nodes_ : &relationships_);
-  } else {
-    for (int64_t changes = rng_.Between(1, 4); changes > 0; --changes) Change();
-  }
+  if (rng_.Chance(1, 3)) return Swap();
+  for (int64_t changes = rng_.Between(1, 4); changes > 0; --changes) Change();
   Commit();
+}
+
+void Neo4jGraph::Swap() {
+  SwapProperties(rng_.Chance(1, 2) ? &nodes_ : &relationships_);
+  Commit();
+}
+
+void Neo4jGraph::ChangeDefinition() {
+  ToggleDefinition();
+  Commit();
+}
+
+void Neo4jGraph::ToggleDefinition() {
+  const size_t number = rng_.Below(std::size(kNeo4jDefinitions));
+  if (defined_.erase(number) == 0) defined_.insert(number);
 }
 
 void Neo4jGraph::SetForeignValue(bool present) {
@@ -115,6 +127,7 @@ void Neo4jGraph::Commit() {
     }
   }
   ++transactions_;
+  if (!records_past_) return;
   for (const auto& [key, row] : Rows()) past_.insert(key + row);
 }
 
@@ -123,8 +136,7 @@ void Neo4jGraph::Change() {
   Elements& of_kind = relationship ? relationships_ : nodes_;
   const uint64_t choice = rng_.Below(12);
   if (choice == 0) {
-    const size_t number = rng_.Below(std::size(kNeo4jDefinitions));
-    if (defined_.erase(number) == 0) defined_.insert(number);
+    ToggleDefinition();
   } else if (of_kind.empty() || (choice < 6 && of_kind.size() < kElementsOfAKindMax)) {
     Create(relationship);
   } else if (choice < 10) {

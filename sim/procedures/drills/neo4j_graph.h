@@ -47,6 +47,11 @@ class Neo4jGraph {
 
   // Commits one random transaction.
   void Write();
+  // These commit a transaction of one kind.
+  void Swap();
+  void ChangeDefinition();
+  // Makes writes cheaper, and HasHad useless.
+  void StopRecordingThePast() { records_past_ = false; }
   // Adds or removes a node with a value that GraphDB cannot store.
   void SetForeignValue(bool present);
 
@@ -66,6 +71,7 @@ class Neo4jGraph {
 
  private:
   void Change();
+  void ToggleDefinition();
   void SwapProperties(Elements* elements);
   void Create(bool relationship);
   void Update(Element* element, const Elements& peers);
@@ -80,6 +86,7 @@ class Neo4jGraph {
   Elements relationships_;
   std::set<size_t> defined_;
   uint64_t transactions_ = 0;
+  bool records_past_ = true;
   std::set<std::string> past_;
 };
 

@@ -21,9 +21,11 @@ class Neo4jServer::Connection final : public env::ByteStream {
       : server_(*server), graph_(is_other ? server->other_graph_ : server->graph_) {}
 
   absl::Status Write(absl::string_view bytes) override {
+    if (Happens(conditions_.failure_odds)) return absl::UnavailableError("broken pipe");
     if (!std::exchange(has_shaken_hands_, true)) {
       output_ = {0, 0, static_cast<char>(server_.bolt_version_ % 10),
                  static_cast<char>(server_.bolt_version_ / 10)};
+      if (!conditions_.handshake.empty()) output_ = conditions_.handshake;
       return absl::OkStatus();
     }
     while (!bytes.empty()) {
@@ -34,10 +36,9 @@ class Neo4jServer::Connection final : public env::ByteStream {
   }
 
   absl::StatusOr<absl::string_view> Read() override {
-    GRAPHDB_RETURN_IF_ERROR(server_.conditions_.on_read());
+    GRAPHDB_RETURN_IF_ERROR(conditions_.on_read());
     GRAPHDB_CHECK(!output_.empty()) << "the client waits for an answer that is not due";
-    if (Happens(server_.conditions_.failure_odds))
-      return absl::UnavailableError("connection reset");
+    if (Happens(conditions_.failure_odds)) return absl::UnavailableError("connection reset");
     piece_ = output_.substr(0, 1 + server_.rng_.Below(uint64_t{16} << server_.rng_.Below(8)));
     output_.erase(0, piece_.size());
     return piece_;
@@ -60,26 +61,52 @@ class Neo4jServer::Connection final : public env::ByteStream {
     has_failed_ = true;
   }
   void LetWritersRun() {
-    if (Happens(server_.conditions_.write_odds)) server_.graph_.Write();
+    if (Happens(conditions_.write_odds)) server_.graph_.Write();
+    if (Happens(conditions_.swap_odds)) server_.graph_.Swap();
   }
 
   void Answer(const bolt::Message& request) {
     if (has_failed_) return Send(bolt::Packer().Structure(0x7e, 0));
     if (request.tag == (server_.bolt_version_ > 50 ? kLogon : kHello)) {
-      if (bolt::Entry(request.fields[0], "credentials").string_value() != kPassword) {
-        return Fail("Neo.ClientError.Security.Unauthorized");
+      const v1::Value& login = request.fields[0];
+      const bool is_right = conditions_.needs_login
+                                ? bolt::Entry(login, "scheme").string_value() == "basic" &&
+                                      bolt::Entry(login, "credentials").string_value() == kPassword
+                                : bolt::Entry(login, "scheme").string_value() == "none";
+      if (!is_right) return Fail("Neo.ClientError.Security.Unauthorized");
+    }
+    if (request.tag == kRun || request.tag == kRoute) {
+      if (bolt::Entry(request.fields[2], "db").string_value() != conditions_.database) {
+        return Fail("Neo.ClientError.Database.DatabaseNotFound");
       }
+      return request.tag == kRun ? Run(request) : Route();
     }
-    if (request.tag == kRun) return Run(request);
-    if (request.tag == kRoute) {
-      // The one server of a database often advertises an address that its clients cannot reach.
-      bolt::Packer table = Success(1);
-      table.String("rt").Map(1).String("servers").List(1).Map(2).String("role").String("WRITE");
-      return Send(table.String("addresses").List(1).String("localhost:7687"));
+    if (request.tag == kHello && conditions_.has_utc_patch) {
+      return Send(Success(1).String("patch_bolt").List(1).String("utc"));
     }
-    if (request.tag == kHello) return Send(Success(1).String("patch_bolt").List(1).String("utc"));
-    if (request.tag != kPull) return Send(Success(0));
+    if (request.tag != kPull || conditions_.wrong_answer == WrongAnswer::kNoBookmark) {
+      return Send(Success(0));
+    }
     Send(Success(1).String("bookmark").String(absl::StrCat("tx", graph_.transactions())));
+  }
+
+  // The one server of a database often advertises an address that its clients cannot reach.
+  void Route() {
+    bolt::Packer table = Success(1);
+    table.String("rt").Map(1).String("servers").List(2);
+    for (const bool writes : {true, false}) {
+      const char* const address = writes ? "leader:7687" : "neo4j:7687";
+      table.Map(2).String("role").String(writes ? "WRITE" : "READ").String("addresses").List(1);
+      table.String(conditions_.has_leader ? address : "localhost:7687");
+    }
+    Send(table);
+  }
+
+  void SendWrongAnswer() {
+    const WrongAnswer wrong = conditions_.wrong_answer;
+    if (wrong == WrongAnswer::kEarlyRecord) Send(Record(0));
+    if (wrong == WrongAnswer::kIgnored) Send(bolt::Packer().Structure(0x7e, 0));
+    if (wrong == WrongAnswer::kUnknown) Send(bolt::Packer().Structure(0x55, 1).Map(0));
   }
 
   void Run(const bolt::Message& request) {
@@ -90,12 +117,19 @@ class Neo4jServer::Connection final : public env::ByteStream {
     if (has("CYPHER 25") && server_.bolt_version_ < 54) {
       return Fail("Neo.ClientError.Statement.ArgumentError");
     }
-    if (Happens(server_.conditions_.failure_odds)) {
+    if (Happens(conditions_.failure_odds)) {
       return Fail("Neo.TransientError.General.DatabaseUnavailable");
     }
     if (has("SHOW ")) return Show(has("CONSTRAINTS"));
+    if (!has("db.info()")) {
+      const auto& bookmarks = bolt::Entry(request.fields[2], "bookmarks").list_value().items();
+      server_.last_bookmark_ = bookmarks.empty() ? "" : bookmarks[0].string_value();
+      if (const std::string code = conditions_.failure_code(); !code.empty()) return Fail(code);
+      SendWrongAnswer();
+    }
     Send(Success(1).String("fields").List(2).String("id").String("name"));
     if (has("db.info()")) {
+      if (!conditions_.has_store_id) return;
       return Send(Record(2).String(&graph_ == &server_.graph_ ? "A1" : "B2").String("neo4j"));
     }
     const v1::Value& parameters = request.fields[1];
@@ -113,17 +147,25 @@ class Neo4jServer::Connection final : public env::ByteStream {
   void Show(bool constraints) {
     Send(Success(1).String("fields").Strings(
         std::vector<std::string>{"name", "type", "entityType", "labelsOrTypes", "properties"}));
-    for (const Neo4jGraph::Definition& one : graph_.definitions()) {
+    std::vector<Neo4jGraph::Definition> definitions = graph_.definitions();
+    if (conditions_.has_foreign_index)
+      definitions.push_back({kForeignIndex, "BLOOM", false, false, "v"});
+    for (const Neo4jGraph::Definition& one : definitions) {
       const bool has_index = !absl::EndsWith(one.type, "EXISTENCE");
       if (constraints ? !one.is_constraint : !has_index) continue;
       bolt::Packer row = Record(5);
-      row.String(one.name).String(constraints ? one.type : "RANGE");
+      row.String(one.name).String(constraints == one.is_constraint ? one.type : "RANGE");
       row.String(one.of_relationships ? "RELATIONSHIP" : "NODE");
       Send(row.List(1).String(Neo4jGraph::kConstrained).List(1).String(one.property));
     }
   }
 
   void Count(bool relationships, uint64_t block_ids) {
+    if (conditions_.wrong_answer == WrongAnswer::kWrongRange) {
+      const uint64_t flaw = server_.rng_.Below(3);
+      if (flaw == 0) return Send(Record(3).Null().Integer(1).Integer(1));
+      return Send(Record(4).Null().Integer(flaw == 1 ? -1 : 2).Integer(1).Integer(1));
+    }
     std::map<uint64_t, std::vector<int64_t>, std::greater<>> blocks;
     for (const auto& [id, element] : graph_.elements(relationships)) {
       blocks[id / block_ids].push_back(static_cast<int64_t>(id));
@@ -155,6 +197,7 @@ class Neo4jServer::Connection final : public env::ByteStream {
   }
 
   Neo4jServer& server_;
+  const Conditions& conditions_ = server_.conditions_;
   const Neo4jGraph& graph_;
   bool has_shaken_hands_ = false;
   bool has_failed_ = false;
@@ -173,7 +216,12 @@ Neo4jServer::Neo4jServer(Random& rng)
 
 env::Connector Neo4jServer::connector() {
   return [this](const std::string& address) -> absl::StatusOr<std::unique_ptr<env::ByteStream>> {
-    if (address != "neo4j:7687") return absl::UnavailableError("connection refused");
+    const bool listens =
+        address == "neo4j:7687" || (conditions_.has_leader && address == "leader:7687");
+    if (!listens || (conditions_.failure_odds != 0 && rng_.Chance(1, conditions_.failure_odds))) {
+      return absl::UnavailableError("connection refused");
+    }
+    last_address_ = address;
     const bool is_other = conditions_.connections_max == 0;
     if (!is_other) --conditions_.connections_max;
     return std::make_unique<Connection>(this, is_other);

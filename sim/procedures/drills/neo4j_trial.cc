@@ -18,7 +18,9 @@
 #include "core/migrate/transfer/importer.h"
 #include "sim/procedures/drills/console.h"
 #include "sim/procedures/drills/deferred_work.h"
+#include "sim/procedures/drills/faulty_work_file.h"
 #include "sim/procedures/drills/neo4j_server.h"
+#include "sim/procedures/drills/part_trials.h"
 #include "sim/procedures/drills/side_cluster.h"
 
 namespace graphdb::sim {
@@ -35,6 +37,10 @@ struct CliProcess {
   std::function<void()> before_begin = nullptr;
   bool has_ended = false;
   bool has_sent_finish = false;  // the pass may be visible from then on
+  std::vector<std::string> skipped = {Neo4jServer::kForeignIndex};
+  SingleFailure file_failure = {};
+  SingleFailure sorter_failure = {};
+  SingleFailure call_failure = {};
 };
 
 // The number of rows of `these` that `others` lacks, or with `or_differ` has in another form.
@@ -53,6 +59,7 @@ class Neo4jTrial {
 
   void Run() {
     WriteSource(rng_.Chance(1, 12) ? 0 : 12);
+    if (rng_.Chance(1, 4)) MeetOtherImport();
     for (int64_t left = rng_.Between(2, 5); left > 0 && console_.ok(); --left) {
       const uint64_t choice = copy_.empty() && rng_.Chance(1, 2) ? 5 : rng_.Below(12);
       if (choice == 0) OfferForeignValue();
@@ -61,6 +68,9 @@ class Neo4jTrial {
       if (choice == 3 || choice == 4) MeetRival();
       if (choice >= 5 && choice < 9) Interrupt();
       if (choice == 9) CopyFromOtherMachine();
+      if (choice == 10) CopyADefinition();
+      if (choice == 11) OfferForeignIndex();
+      if (rng_.Chance(1, 2)) MeetFailure();
       WriteSource(rng_.Below(3));
       Copy(rng_.Chance(2, 3));
       WriteSource(rng_.Below(4));
@@ -80,6 +90,7 @@ class Neo4jTrial {
   void SetConditions(bool has_writers) {
     server_.conditions() = {.write_odds = has_writers ? uint64_t{2} << rng_.Below(6) : 0,
                             .failure_odds = rng_.Chance(1, 2) ? uint64_t{0} : 40};
+    server_.conditions().has_foreign_index = rng_.Chance(1, 4);
   }
 
   absl::StatusOr<neo4j::Source> Connect(CliProcess* process) {
@@ -107,6 +118,7 @@ class Neo4jTrial {
       std::exchange(process->before_begin, nullptr)();
     }
     process->has_sent_finish = process->has_sent_finish || import.has_finish();
+    if (!request.hold().has_release()) GRAPHDB_RETURN_IF_ERROR(process->call_failure.Next());
     if ((import.has_batch() || import.has_finish()) && process->calls_left-- == 0) {
       process->has_ended = true;
       if (rng_.Chance(1, 2)) console_.Abandon(AdminCommand(request));
@@ -119,7 +131,8 @@ class Neo4jTrial {
     return operator_.AdminCall({.after_event = strike})(request);
   }
 
-  neo4j::PassOptions DrawOptions(DeferredWork* threads, env::WorkFile* file) {
+  neo4j::PassOptions DrawOptions(CliProcess* process, DeferredWork* threads, env::WorkFile* file) {
+    const auto fault = [process] { return process->sorter_failure.Next(); };
     const uint64_t batch = uint64_t{2} << rng_.Below(5);
     return {.read = {.background = threads->background(),
                      .connections = 1 + rng_.Below(3),
@@ -128,7 +141,8 @@ class Neo4jTrial {
                      .first_page_ids = 1 + rng_.Below(4),
                      .page_ids_max = uint64_t{4} << rng_.Below(4),
                      .page_bytes_max = size_t{128} << rng_.Below(6)},
-            .sort = {.new_sorter = [] { return std::make_unique<env::MemorySorter>(); },
+            .sort = {.new_sorter =
+                         [fault] { return std::make_unique<env::MemorySorter>(fault, fault); },
                      .background = threads->background(),
                      .first_batch_versions = batch,
                      .batch_versions_max = 2 * batch},
@@ -141,7 +155,8 @@ class Neo4jTrial {
   absl::Status RunImport(CliProcess* process, env::WorkFile* file, neo4j::CopyReport* report) {
     GRAPHDB_ASSIGN_OR_RETURN(neo4j::Source source, Connect(process));
     DeferredWork threads(rng_);
-    neo4j::PassOptions options = DrawOptions(&threads, file);
+    FaultyWorkFile faulty_file(*file, process->file_failure);
+    neo4j::PassOptions options = DrawOptions(process, &threads, &faulty_file);
     options.lookups_percent = rng_.Chance(1, 4) ? 50 : 10'000;
     options.look_up = [this](const v1::BatchRequest& ids) -> absl::StatusOr<v1::ClientResponse> {
       if (rng_.Chance(1, 8)) return absl::ResourceExhaustedError("the answer is too large");
@@ -149,8 +164,8 @@ class Neo4jTrial {
       *request.mutable_batch() = ids;
       return console_.Insist(request);
     };
-    return neo4j::CopyGraph(&source, std::bind_front(&Neo4jTrial::Call, this, process), {}, options,
-                            report);
+    return neo4j::CopyGraph(&source, std::bind_front(&Neo4jTrial::Call, this, process),
+                            process->skipped, options, report);
   }
 
   // Returns whether the pass was final.
@@ -191,12 +206,56 @@ class Neo4jTrial {
     }
     if (!report.is_final) return;
     ExpectRows(server_.graph().Rows(), copy_, "a final copy differs from its source");
-    std::set<std::string> expected;
-    for (const auto& definition : server_.graph().definitions()) expected.insert(definition.name);
-    std::set<std::string> found = Names("SHOW CONSTRAINTS YIELD name");
-    found.merge(Names("SHOW INDEXES YIELD name, type WHERE type <> 'LOOKUP'"));
+    const std::set<std::string> expected = DefinitionsOfSource();
+    const std::set<std::string> found = DefinitionsOfCopy();
     console_.Expect(expected == found, "a final copy has other definitions",
                     WithValues(absl::StrJoin(expected, " "), absl::StrJoin(found, " ")));
+  }
+
+  void CopyADefinition() {
+    Copy(/*beside_writers=*/false);
+    server_.graph().ChangeDefinition();
+    Compare();
+    Copy(/*beside_writers=*/false);
+  }
+
+  void DrawFailure(CliProcess* process) {
+    const absl::Status full = absl::ResourceExhaustedError("the disk is full (injected)");
+    const uint64_t dice = rng_.Below(4);
+    if (dice == 0) process->file_failure = SingleFailure(rng_, 100, full);
+    if (dice == 1) process->sorter_failure = SingleFailure(rng_, 40, full);
+    if (dice > 1)
+      process->call_failure = SingleFailure(rng_, 24, absl::UnavailableError("injected"));
+  }
+
+  // Only the last use of the work file may fail without ending the command.
+  void ExpectFailureReported(const CliProcess& process, const absl::Status& status) {
+    const bool must_fail = process.sorter_failure.struck() || process.call_failure.struck();
+    ExpectStatus(status.ok() ? !must_fail : absl::StrContains(status.message(), "injected"), status,
+                 must_fail ? "the injected error" : "success");
+  }
+
+  void MeetFailure() {
+    if (!copy_is_known_) return;
+    console_.Note("one call of an import fails");
+    WriteSource(rng_.Below(4));
+    SetConditions(rng_.Chance(1, 3));
+    CliProcess process;
+    DrawFailure(&process);
+    neo4j::CopyReport report;
+    const absl::Status status = RunImport(&process, &file_, &report);
+    ExpectFailureReported(process, status);
+    was_interrupted_ = true;
+    if (status.ok()) return ExpectPass(report, std::exchange(copy_, ReadCopy()));
+    ExpectUnfinished(process);
+  }
+
+  void ExpectUnfinished(const CliProcess& process) {
+    if (process.has_sent_finish) {
+      copy_is_known_ = false;
+    } else if (copy_is_known_) {
+      ExpectRows(copy_, ReadCopy(), "an unfinished pass is visible");
+    }
   }
 
   void Interrupt() {
@@ -212,11 +271,7 @@ class Neo4jTrial {
     neo4j::CopyReport report;
     const absl::Status status = RunImport(&process, &file_, &report);
     ExpectStatus(status.ok() || absl::IsCancelled(status), status, "an interruption");
-    if (process.has_sent_finish) {
-      copy_is_known_ = false;
-    } else if (copy_is_known_) {
-      ExpectRows(copy_, ReadCopy(), "an unfinished pass is visible");
-    }
+    ExpectUnfinished(process);
     if (rng_.Chance(1, 6))
       migrate::AbortImport(operator_.AdminCall(), rng_.Next() | 1).IgnoreError();
     if (file_.size() == 0 || rng_.Chance(2, 3)) return;
@@ -257,6 +312,29 @@ class Neo4jTrial {
     server_.graph().SetForeignValue(false);
   }
 
+  void OfferForeignIndex() {
+    console_.Note("import an index that GraphDB lacks");
+    server_.conditions() = {.has_foreign_index = true};
+    ExpectRefusal("cannot copy the definition", /*skipped=*/{});
+  }
+
+  // Requires a new cluster.
+  void MeetOtherImport() {
+    console_.Note("another import is unfinished");
+    v1::ImportRequest request;
+    request.set_run(1);
+    const bool of_rows = rng_.Chance(1, 2);
+    v1::ImportBegin& begin = of_rows ? *request.mutable_begin_rows() : *request.mutable_begin();
+    begin.set_rows_name("rows");
+    begin.set_source_cluster(std::string(32, 'c'));
+    begin.set_snapshot_id(std::string(32, 'c'));
+    begin.set_to_timestamp(1);
+    const absl::Status begun = migrate::CallImport(operator_.AdminCall(), request).status();
+    ExpectStatus(begun.ok(), begun, "success");
+    ExpectRefusal("another import");
+    migrate::AbortImport(operator_.AdminCall(), 3).IgnoreError();
+  }
+
   void ChangeDatabase() {
     console_.Note("the address leads to another database");
     server_.conditions() = {.connections_max =
@@ -264,8 +342,9 @@ class Neo4jTrial {
     ExpectRefusal("another");
   }
 
-  void ExpectRefusal(absl::string_view text) {
-    CliProcess process;
+  void ExpectRefusal(absl::string_view text,
+                     std::vector<std::string> skipped = CliProcess().skipped) {
+    CliProcess process{.skipped = std::move(skipped)};
     neo4j::CopyReport report;
     const absl::Status status = RunImport(&process, &file_, &report);
     ExpectStatus(absl::IsFailedPrecondition(status) && absl::StrContains(status.message(), text),
@@ -281,9 +360,13 @@ class Neo4jTrial {
     absl::StatusOr<neo4j::Source> source = Connect(&process);
     DeferredWork threads(rng_);
     env::MemoryWorkFile file;
+    FaultyWorkFile faulty_file(file, process.file_failure);
+    if (rng_.Chance(1, 3)) DrawFailure(&process);
     const absl::StatusOr<neo4j::SourceComparison> result = neo4j::CompareWithSource(
-        &source.value(), operator_.AdminCall(), {}, DrawOptions(&threads, &file), /*listed_max=*/3);
-    if (!ExpectStatus(result.ok(), result.status(), "success")) return;
+        &source.value(), std::bind_front(&Neo4jTrial::Call, this, &process), process.skipped,
+        DrawOptions(&process, &threads, &faulty_file), /*listed_max=*/3);
+    ExpectFailureReported(process, result.status());
+    if (!result.ok()) return;
     const ElementRows rows = server_.graph().Rows();
     console_.Expect(result->source_was_unchanged, "diff has seen writes on a quiet source");
     console_.ExpectEqual("the number of elements that only the copy has",
@@ -292,6 +375,29 @@ class Neo4jTrial {
     console_.ExpectEqual("the number of elements that the copy lacks or has in another form",
                          CountMissing(rows, copy_, /*or_differ=*/true),
                          result->graphs.only_in_source + result->graphs.changed);
+    console_.ExpectEqual("the number of compared elements",
+                         rows.size() + result->graphs.only_in_target,
+                         result->graphs.nodes + result->graphs.relationships);
+    ExpectDefinitions(result->graphs.indexes);
+  }
+
+  void ExpectDefinitions(const migrate::IndexDifferences& found) {
+    std::set<std::string> of_source = DefinitionsOfSource();
+    std::set<std::string> of_copy = DefinitionsOfCopy();
+    const size_t in_both =
+        std::erase_if(of_source, [&](const std::string& name) { return of_copy.erase(name) > 0; });
+    const auto name = [](std::string* out, const graph::IndexDefinition& one) {
+      *out += Titled(one.name, one.is_constraint());
+    };
+    const std::string expected = absl::StrCat(absl::StrJoin(of_source, " "), " <", in_both, "> ",
+                                              absl::StrJoin(of_copy, " "));
+    const std::string observed =
+        absl::StrCat(absl::StrJoin(found.only_in_source, " ", name), " <", found.in_both, "> ",
+                     absl::StrJoin(found.only_in_target, " ", name));
+    console_.Expect(
+        expected == observed,
+        absl::StrCat("diff reports the definitions {", observed, "}, not {", expected, "}"),
+        WithValues(expected, observed));
   }
 
   // The copy takes writes, gives out none of its ids again, and is no longer a target.
@@ -349,6 +455,29 @@ class Neo4jTrial {
     const v1::QueryRows result = Query(text);
     for (const v1::Row& row : result.rows()) names.insert(row.values(0).string_value());
     return names;
+  }
+
+  // A name stands for one index or one constraint. A pass that is not final may have copied only
+  // the index of a constraint that was being dropped.
+  static std::string Titled(const std::string& name, bool is_constraint) {
+    return name + (is_constraint ? ":constraint" : ":index");
+  }
+
+  std::set<std::string> DefinitionsOfSource() {
+    std::set<std::string> titles;
+    for (const auto& one : server_.graph().definitions()) {
+      titles.insert(Titled(one.name, one.is_constraint));
+    }
+    return titles;
+  }
+
+  std::set<std::string> DefinitionsOfCopy() {
+    const std::set<std::string> constraints = Names("SHOW CONSTRAINTS YIELD name");
+    std::set<std::string> names = Names("SHOW INDEXES YIELD name, type WHERE type <> 'LOOKUP'");
+    names.insert(constraints.begin(), constraints.end());
+    std::set<std::string> titles;
+    for (const std::string& name : names) titles.insert(Titled(name, constraints.contains(name)));
+    return titles;
   }
 
   // Only the batch API reads the records that find a relationship by its id.
@@ -411,6 +540,11 @@ void TryOn(Deployment& cluster) {
 
 bool TryNeo4jCopy(Deployment& deployment, const ProgramFactory& factory) {
   const RunOptions& run = deployment.outside().options();
+  Random parts(StreamSeed(run.seed, "neo4j.parts", 0));
+  for (const auto trial :
+       {&TryPackStream, &TryNeo4jDefinitions, &TryNeo4jConnections, &TryNeo4jPasses}) {
+    if (!deployment.Check(Side::kCluster, trial(parts))) return false;
+  }
   Deployment::Setup setup{SideClusterOptions(run, "copied"), factory};
   if (StreamSeed(run.seed, "neo4j.nodes", 0) % 3 == 0) setup.options.nodes = 3;
   setup.options.knobs.sends_runs = StreamSeed(run.seed, "neo4j.runs", 0) % 4 != 0;

@@ -8,6 +8,8 @@
 //   final.
 //   4. A pass writes exactly the elements that change, and `diff` counts exactly those that differ.
 //
+// The trials of Neo4j in part_trials.h come first.
+//
 // Deterministic thread only.
 #pragma once
 

@@ -19,6 +19,7 @@
 #include "sim/model/snapshot_graph.h"
 #include "sim/procedures/drills/copy_trials.h"
 #include "sim/procedures/drills/entry_trial.h"
+#include "sim/procedures/drills/part_trials.h"
 #include "sim/procedures/drills/side_cluster.h"
 #include "sim/world/restore_program.h"
 #include "sim/world/world_watcher.h"
@@ -292,6 +293,11 @@ bool RestoreTrial::LoadRows() {
 MaybeViolation RestoreTrial::Run() {
   Random entries(StreamSeed(seed_, "restore.entries", 0));
   if (auto violation = TryEntries(entries)) return violation;
+  Random parts(StreamSeed(seed_, "restore.parts", 0));
+  for (const auto trial : {&TryRecordLines, &TryFramingLines, &TrySnapshotFiles, &TryUploads,
+                           &TryImportRules, &TryRoleChanges}) {
+    if (auto violation = trial(parts)) return violation;
+  }
   const bool imports = absl::c_linear_search(setup_.options.buggify, "cluster.late_control");
   if (auto violation = TryFolders(imports ? kManyRestores : kFewRestores, rng_)) return violation;
   if (imports) {

@@ -5,8 +5,9 @@
 // Before that the machine may die while it restores this snapshot or another, and no node starts on
 // what that leaves. The other node is a deployment of its own, without faults.
 //
-// The trial begins with TryFolders. If the site `cluster.late_control` is on, TryRowLoads,
-// TryYieldingLoad and TryImports take the place of the restore.
+// The trial begins with those of files and imports in part_trials.h, and with TryFolders. If the
+// site `cluster.late_control` is on, TryRowLoads, TryYieldingLoad and TryImports take the place of
+// the restore.
 //
 // Every other trial adds a user to the file, whom the cluster must require from its start.
 //

@@ -18,6 +18,7 @@
 #include "core/env/memory_sorter.h"
 #include "core/migrate/transfer/row_load.h"
 #include "sim/model/batches.h"
+#include "sim/procedures/drills/bad_loads.h"
 #include "sim/procedures/drills/console.h"
 #include "sim/procedures/drills/copy_trials.h"
 #include "sim/procedures/drills/deferred_work.h"
@@ -92,6 +93,7 @@ class RowLoadTrial {
     if (unique_) ChangeSchema("CREATE CONSTRAINT FOR (n:Row) REQUIRE n.k IS UNIQUE");
     if (rng_.Chance(1, 3)) ChangeSchema("CREATE INDEX FOR ()-[r:LINK]-() ON (r.tag)");
     if (unique_) OfferDuplicate();
+    if (rng_.Chance(2, 3)) OfferBadLoads(console_, operator_.AdminCall());
     for (uint64_t left = rng_.Below(3); left > 0 && !finish_sent_; --left) Interrupt();
     for (uint64_t left = rng_.Below(4); left > 0 && !finish_sent_; --left) FenceALoad();
     if (rng_.Chance(3, 4)) {

@@ -10,7 +10,8 @@
 
 namespace graphdb::sim {
 
-// One node without faults, with the knobs of `run` and the newest cluster version.
+// One node with the newest cluster version and the knobs of `run`. Its pages may be smaller, and
+// its calls may fail.
 RunOptions SideClusterOptions(const RunOptions& run, const std::string& name);
 
 struct SideResult {

@@ -35,6 +35,7 @@ class StoppedBackupTrial {
     if (dice == 1 || dice == 2) FindALaterCheckpoint();
     if (dice > 2) DrillTargetLoss(console_, writes_);
     console_.Insist(Command("stop: true"));
+    if (console_.ok()) VerifyAfterALoss();
   }
 
  private:
@@ -141,6 +142,12 @@ class StoppedBackupTrial {
     console_.ExpectRefusal(Forget(status_.history()), v1::WRONG_STATE, "belongs to this backup");
     console_.ExpectRefusal(Forget(busy), v1::WRONG_STATE, "may be using it");
     console_.Insist(Forget(old, /*confirmed=*/false));
+    if (console_.rng().Chance(1, 2)) {
+      bool& refuses = console_.rng().Chance(1, 2) ? bucket_.refuses_list : bucket_.refuses_remove;
+      refuses = true;
+      console_.ExpectRefusal(Forget(old), v1::WRONG_STATE, "cannot ");
+      refuses = false;
+    }
     console_.Expect(ObjectsOf(old) == of_old, "another history has lost objects");
     console_.Insist(Forget(old));
     console_.Expect(ObjectsOf(old) == foreign, "`backup forget` has removed the wrong objects");
@@ -190,6 +197,28 @@ class StoppedBackupTrial {
     console_.Expect(!status_.has_newest(), "a displaced database promises a period");
     console_.Insist(Command("stop: true"));
     console_.ExpectRefusal(Start(""), v1::WRONG_STATE, "another database");
+  }
+
+  // What is left of the target is consistent, so only the cluster knows that something is missing.
+  void VerifyAfterALoss() {
+    console_.RunFor(Duration::Milliseconds(500));  // for the calls that were under way
+    status_ = AskBackupStatus(console_);
+    if (!status_.has_newest()) return;
+    console_.Note("the target of a stopped backup loses its end");
+    const uint64_t full = status_.last_full().timestamp();
+    const uint64_t newest = status_.newest().timestamp();
+    const uint64_t dice = console_.rng().Below(newest > full ? 3 : 2);
+    std::erase_if(bucket_.store.objects, [&](const auto& one) {
+      const auto object = cluster::backup::ParseObjectName(one.first);
+      if (dice == 0 || !object) return dice == 0;
+      const uint64_t to = object->piece.to.value();
+      return dice == 1 ? object->piece.full && to == full : to >= newest;
+    });
+    const v1::ClientResponse verified = console_.Insist(Command("verify: true"));
+    console_.Expect(verified.admin().backup_inventory().problem_count() > 0,
+                    "`backup verify` finds no problem");
+    status_ = AskBackupStatus(console_);
+    ExpectPeriod();
   }
 
   static constexpr int64_t kDayMs = 86'400'000;

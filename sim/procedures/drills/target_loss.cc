@@ -18,6 +18,7 @@ namespace {
 constexpr int kLossFlushMs = 250;
 constexpr Duration kNoticedWithin = Duration::Seconds(40);
 constexpr Duration kLookEvery = Duration::Milliseconds(500);
+constexpr size_t kObjectsReadSoon = 120;
 constexpr int64_t kLongPeriodMs = 3'600'000;
 
 bool WarnsOf(const v1::BackupStatus& status, absl::string_view text) {
@@ -37,7 +38,8 @@ class TargetLoss {
     console_.RunUntil(Console::kPatience, [this] { return world().now() >= bucket_.calm_from; });
     TakeFull();
     if (!console_.ok()) return;
-    const uint64_t dice = console_.rng().Below(8);
+    const uint64_t dice = console_.rng().Below(10);
+    if (dice > 7) return DamageUnnoticed();
     if (dice < 2) return LoseUnnoticed(/*all_fulls=*/dice == 0);
     if (dice < 4) return DamageAndVerify();
     if (dice == 4) return LoseEverything();
@@ -161,6 +163,16 @@ class TargetLoss {
     ExpectHealing();
   }
 
+  // The periodic checks read a few objects at a time, so only a small target is read soon.
+  void DamageUnnoticed() {
+    if (bucket_.store.objects.size() > kObjectsReadSoon) return DamageAndVerify();
+    console_.Note("a piece is damaged, and only the periodic checks read it");
+    Damage(console_.Pick(NeededPieces()));
+    NoteLoss();
+    ExpectTruth(Console::kPatience);
+    ExpectHealing();
+  }
+
   void LoseEverything() {
     console_.Note("the target is emptied");
     bucket_.store.objects.clear();
@@ -185,6 +197,7 @@ class TargetLoss {
     if (console_.rng().Chance(1, 2)) {
       console_.Expect(WarnsOf(Start(kLongPeriodMs), "cannot list"), "`backup start` does not warn");
     }
+    console_.ExpectRefusal(AdminCommand("backup { verify: true }"), v1::WRONG_STATE, "cannot read");
     AwaitWarning("cannot list", true);
     bucket_.refuses_list = false;
     AwaitWarning("cannot list", false);
