@@ -39,7 +39,8 @@ constexpr Threshold kExpectationsMax{"image-expectations", 1000};
 constexpr size_t kExpectedTextBytesMax = 8u << 10;
 
 constexpr char kOtherOrigin[] =
-    "the cluster has been recovered, or damage has been found or repaired";
+    "the cluster has been recovered, a node has been replaced, or damage has been found or "
+    "repaired";
 
 // It would fail again, unlike a shard that has no leader for a moment.
 bool IsLasting(const absl::Status& status) {

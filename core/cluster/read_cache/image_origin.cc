@@ -14,8 +14,20 @@ std::string ImageOrigin::Name() const {
 }
 
 std::string ImageOrigin::StoreAndHistory() const {
-  return absl::StrCat(context_.identity.cluster_id, " ", context_.identity.store.value(), " ",
-                      context_.host.Meta().history().id());
+  std::string name =
+      absl::StrCat(context_.identity.cluster_id, " ", context_.identity.store.value(), " ",
+                   context_.host.Meta().history().id());
+  if (const int retired = RetiredStores(); retired > 0) absl::StrAppend(&name, " ", retired);
+  return name;
+}
+
+// An operator may settle a dispute between replicas by replacing a node that reports no damage.
+int ImageOrigin::RetiredStores() const {
+  int retired = 0;
+  for (const v1::Member& member : context_.host.Meta().topology().members()) {
+    retired += member.retired_stores_size();
+  }
+  return retired;
 }
 
 bool ImageOrigin::WatchDamage() {
@@ -24,7 +36,9 @@ bool ImageOrigin::WatchDamage() {
     const v1::Damage damage = context_.host.DamageOf(NodeId(member.node()));
     if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
   }
-  if (std::exchange(damaged_nodes_, damaged) == damaged) return false;
+  const int retired = RetiredStores();
+  const bool has_retired_one = std::exchange(retired_stores_, retired).value_or(retired) != retired;
+  if (std::exchange(damaged_nodes_, damaged) == damaged && !has_retired_one) return false;
   ++damage_changes_;
   return true;
 }

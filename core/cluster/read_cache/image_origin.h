@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,13 +24,16 @@ class ImageOrigin {
   std::string StoreAndHistory() const;
   bool has_damaged_nodes() const { return !damaged_nodes_.empty(); }
 
-  // Changes the name and returns true if the set of damaged nodes has changed. The image may have
-  // been loaded from a replica before its damage was known.
+  // Changes the name and returns true if the set of damaged nodes has changed, or a store has been
+  // retired. The image may have been loaded from a replica before its damage was known.
   bool WatchDamage();
 
  private:
+  int RetiredStores() const;
+
   const control::Context& context_;
   std::vector<uint32_t> damaged_nodes_;
+  std::optional<int> retired_stores_;
   uint64_t damage_changes_ = 0;
 };
 
