@@ -13,6 +13,7 @@
 #include "core/cluster/backup/chains.h"
 #include "core/cluster/backup/steps.h"
 #include "core/cluster/backup/switch_holds.h"
+#include "core/cluster/backup/time_lookup.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/cluster/control/shard_control.h"
 #include "core/cluster/control/standing_hold.h"
@@ -97,8 +98,7 @@ Task<absl::Status> WritePiece(const Context& context, v1::StandingHold hold, Clo
     *manifest.mutable_writers() = meta.backup().writers();
   }
   for (const v1::ClockStep& step : meta.past().steps()) {
-    const Timestamp at(step.timestamp());
-    if (piece.from < at && at <= piece.to) *manifest.add_steps() = step;
+    if (ListsStep(piece, step)) *manifest.add_steps() = step;
   }
   if (CostlyChecksEnabled()) CheckLogManifest(piece, manifest);
   co_return co_await writer->Finish(std::move(manifest));

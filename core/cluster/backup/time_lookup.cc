@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/cluster/backup/piece_reader.h"
 #include "core/shard/clock_steps.h"
 #include "core/shard/time_marks.h"
@@ -22,11 +24,35 @@ bool Encloses(const Stretch& stretch, size_t i, int64_t unix_ms) {
          unix_ms <= stretch.logs[i].unix_ms;
 }
 
-// A step within a piece may hide an occurrence from the names, but only close to another one.
+// A step that was not recorded may hide an occurrence from the names, close to another one.
 bool IsWorthReading(const Stretch& stretch, size_t i, int64_t unix_ms) {
   return Encloses(stretch, i, unix_ms) || Encloses(stretch, i + 1, unix_ms) ||
          (i > 0 && Encloses(stretch, i - 1, unix_ms)) ||
          stretch.logs[i].unix_ms < PieceBefore(stretch, i).unix_ms - shard::kClockStepMsMin;
+}
+
+// Where the clock was set back across the time. The names of the pieces do not show a step that the
+// clock has made up for within one piece. The last intact piece lists the latest steps of its
+// chain, and a piece that has the time lists those before it.
+Task<absl::StatusOr<std::set<Timestamp>>> StepsBackAcross(env::ObjectStore& store,
+                                                          const Stretch& stretch, int64_t unix_ms,
+                                                          Retry retry) {
+  std::set<Timestamp> steps;
+  bool has_latest = false;
+  for (size_t i = stretch.logs.size(); i-- > 0;) {
+    if (has_latest && !Encloses(stretch, i, unix_ms)) continue;
+    const absl::StatusOr<v1::BackupPiece> manifest =
+        co_await ReadManifest(store, stretch.logs[i], retry);
+    if (IsDamage(manifest.status())) continue;  // the walk reports it if it is needed
+    if (!manifest.ok()) co_return manifest.status();
+    has_latest = true;
+    for (const v1::ClockStep& step : manifest->steps()) {
+      if (step.to_unix_ms() < unix_ms && unix_ms <= step.from_unix_ms()) {
+        steps.emplace(step.timestamp());
+      }
+    }
+  }
+  co_return steps;
 }
 
 // Follows the clock from mark to mark.
@@ -100,6 +126,12 @@ class ClockWalk {
 
 }  // namespace
 
+bool ListsStep(const Piece& piece, const v1::ClockStep& step) {
+  const Timestamp at(step.timestamp());
+  const bool goes_back = step.to_unix_ms() < step.from_unix_ms();
+  return (goes_back ? piece.chain : piece.from) < at && at <= piece.to;
+}
+
 bool EnclosesTime(const Stretch& stretch, int64_t unix_ms) {
   for (size_t i = 0; i < stretch.logs.size(); ++i) {
     if (Encloses(stretch, i, unix_ms)) return true;
@@ -112,10 +144,13 @@ Task<absl::StatusOr<Timestamp>> TimestampOfTime(env::ObjectStore& store,
                                                 int64_t unix_ms, Retry retry) {
   ClockWalk walk(unix_ms);
   for (const Stretch* stretch : stretches) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const std::set<Timestamp> steps,
+                                co_await StepsBackAcross(store, *stretch, unix_ms, retry));
     walk.SkipTo(stretch->full);
     for (size_t i = 0; i < stretch->logs.size(); ++i) {
       const Piece& piece = stretch->logs[i];
-      if (!IsWorthReading(*stretch, i, unix_ms)) {
+      const bool has_step = steps.upper_bound(piece.from) != steps.upper_bound(piece.to);
+      if (!has_step && !IsWorthReading(*stretch, i, unix_ms)) {
         walk.SkipTo(piece);
         continue;
       }

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/cluster/backup/piece_writer.h"
+#include "core/cluster/backup/time_lookup.h"
 #include "core/shard/time_marks.h"
 #include "sim/model/restored.h"
 #include "sim/procedures/drills/part_trial.h"
@@ -30,7 +31,9 @@ class BackupTimeTrial : public PartTrial {
   void Run() {
     Store({kHistory, Timestamp(kFirst), true, Timestamp(), Timestamp(kFirst), times_[kFirst]}, {});
     for (uint64_t from = kFirst; from < kLast; from = logs_.back().to.value()) {
-      StoreLog(from, std::min(from + 1 + rng_.Below(3), kLast));
+      // A piece is long if the target was down.
+      const uint64_t length_max = margin_ms_ != 0 && rng_.Chance(1, 4) ? 16 : 3;
+      StoreLog(from, std::min(from + 1 + rng_.Below(length_max), kLast));
     }
     const cluster::backup::Piece& any = logs_[rng_.Below(logs_.size())];
     if (rng_.Chance(1, 3) && !Has(any, step_at_)) {
@@ -48,7 +51,7 @@ class BackupTimeTrial : public PartTrial {
  private:
   static constexpr char kHistory[] = "77777777777777777777777777777777";
   static constexpr uint64_t kFirst = 1;
-  static constexpr uint64_t kLast = 24;
+  static constexpr uint64_t kLast = 36;
   static constexpr int64_t kTickMs = 200;
 
   static bool Has(const cluster::backup::Piece& piece, uint64_t at) {
@@ -67,11 +70,12 @@ class BackupTimeTrial : public PartTrial {
     for (uint64_t at = from; at <= to; ++at) marks.push_back({times_[at], Timestamp(at)});
     v1::BackupPiece manifest;
     *manifest.mutable_marks() = shard::PackMarks(marks);
-    if (margin_ms_ != 0 && Has(logs_.back(), step_at_)) {
-      v1::ClockStep& step = *manifest.add_steps();
-      step.set_timestamp(step_at_);
-      step.set_from_unix_ms(times_[step_at_ - 1] + margin_ms_);
-      step.set_to_unix_ms(times_[step_at_] - margin_ms_);
+    v1::ClockStep step;
+    step.set_timestamp(step_at_);
+    step.set_from_unix_ms(times_[step_at_ - 1] + margin_ms_);
+    step.set_to_unix_ms(times_[step_at_] - margin_ms_);
+    if (margin_ms_ != 0 && cluster::backup::ListsStep(logs_.back(), step)) {
+      *manifest.add_steps() = step;
     }
     Store(logs_.back(), manifest);
   }
