@@ -155,6 +155,7 @@ class LiveMigration final : public Activity {
     if (Plans(Action::kRelease) || Plans(Action::kLoseCluster) || parts_.watch.RolesAreChanging()) {
       return false;
     }
+    if (parts_.plan.abandon_percent != 0) return false;  // the opposite command may be a switch
     if (Plans(Action::kMisuse)) return false;  // a command may take effect in the next state
     if (drill_ != nullptr) return false;       // the operator may cut over and roll back for it
     const bool aborts = parts_.plan.end_abort || Plans(Action::kReuse);
