@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/threshold.h"
 #include "core/cluster/control/schema_definitions.h"
 #include "core/shard/index/counts.h"
@@ -32,6 +33,14 @@ bool DiffersGreatly(const Counts& a, const Counts& b) {
   return misses(a, b) || misses(b, a);
 }
 
+std::vector<graph::IndexDefinition> OnlineIndexesOf(const v1::Schema& schema) {
+  std::vector<graph::IndexDefinition> online;
+  for (const v1::SchemaIndex& index : schema.indexes()) {
+    if (index.phase() == v1::INDEX_ONLINE) online.push_back(schema::FromProto(index.definition()));
+  }
+  return online;
+}
+
 }  // namespace
 
 void CatalogCache::FollowSchema(const v1::Schema& schema) {
@@ -39,11 +48,7 @@ void CatalogCache::FollowSchema(const v1::Schema& schema) {
   ++catalog_.version;
   std::vector<graph::IndexDefinition>& online = catalog_.indexes;
   if (!schema.has_large() || known < schema.large().recent_from() || known > schema.revision()) {
-    online.clear();
-    for (const v1::SchemaIndex& index : schema.indexes()) {
-      if (index.phase() == v1::INDEX_ONLINE)
-        online.push_back(schema::FromProto(index.definition()));
-    }
+    online = OnlineIndexesOf(schema);
     return;
   }
   for (const v1::LargeSchema::Change& change : schema.large().recent()) {
@@ -55,6 +60,8 @@ void CatalogCache::FollowSchema(const v1::Schema& schema) {
       online.insert(at, schema::FromProto(index->definition()));
     }
   }
+  GRAPHDB_CHECK_SIM(online == OnlineIndexesOf(schema))
+      << "the catalog has missed a change between revisions " << known << " and " << revision_;
 }
 
 const graph::Catalog& CatalogCache::Get() {

@@ -40,10 +40,7 @@ Duration IntervalOf(const v1::LiveState& state) {
 
 }  // namespace
 
-bool Driver::Leads() const {
-  const GroupHost* const meta = context_.host.Group(kMetaGroup);
-  return meta != nullptr && meta->is_leader();
-}
+bool Driver::Leads() const { return context_.host.LeaderOf(kMetaGroup) == context_.options.self; }
 
 void Driver::EnsureRunning() {
   if (session_.has_value() || !NeedsDriver(store_.Known()) || !Leads()) return;

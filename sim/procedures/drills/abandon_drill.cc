@@ -46,6 +46,7 @@ class AbandonDrill {
       if (dice == 8) ReleaseAHold();
       AwaitWhole(console_);
     }
+    if (console_.ok() && !world_.options().migration) ReadAsFollower();
   }
 
  private:
@@ -196,6 +197,14 @@ class AbandonDrill {
     console_.Await(abandoned);
     console_.Expect(!HasHold([&](const auto& hold) { return hold.id() == id; }),
                     "a hold exists after its release");
+  }
+
+  // Such a read does not wait for the commits below its timestamp.
+  void ReadAsFollower() {
+    v1::ClientRequest request = CypherCommand("RETURN 1");
+    request.mutable_routing()->set_read_at(1);
+    console_.Expect(console_.Settle(request).response.error().reason() == v1::WRONG_STATE,
+                    "routing.read_at was not refused outside a live migration");
   }
 
   Console& console_;

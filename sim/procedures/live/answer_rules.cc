@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "sim/procedures/live/arbiter_rules.h"
 #include "sim/procedures/live/event_rules.h"
 
@@ -140,6 +141,78 @@ std::optional<bool> SwitchSucceeds(bool to_cluster, const v1::LiveState& state) 
 }
 
 }  // namespace
+
+v1::MigrateRequest CommandOf(const LiveStep& step, const std::string& source) {
+  v1::MigrateRequest command;
+  command.set_actor("operator");
+  switch (step.action) {
+    case Action::kStart:
+      command.set_start(source);
+      break;
+    case Action::kPause:
+      command.set_pause(true);
+      break;
+    case Action::kResume:
+      command.set_resume(true);
+      break;
+    case Action::kThrottle:
+      command.set_throttle(step.number);
+      break;
+    case Action::kShift:
+      command.mutable_shift_reads()->add_percents(step.number);
+      command.mutable_shift_reads()->set_compare_one_in(1);
+      break;
+    case Action::kSchedule:
+      for (const uint32_t percent : {10u, 50u, 100u}) {
+        command.mutable_shift_reads()->add_percents(percent);
+      }
+      command.mutable_shift_reads()->set_interval_ms(step.number);
+      break;
+    case Action::kCutover:
+    case Action::kDryRun:
+      command.mutable_cutover()->set_dry_run(step.action == Action::kDryRun);
+      break;
+    case Action::kRollback:
+      command.mutable_rollback();
+      break;
+    case Action::kRepair:
+      command.set_repair(true);
+      break;
+    case Action::kAbort:
+      command.set_abort(true);
+      break;
+    default:
+      GRAPHDB_CHECK(step.action == Action::kFinalize) << StepText(step);
+      command.set_finalize(true);
+  }
+  return command;
+}
+
+std::optional<bool> IsGoal(const LiveStep& step, const v1::LiveState& state) {
+  switch (step.action) {
+    case Action::kStart:
+      return IsRunning(state);
+    case Action::kPause:
+    case Action::kResume:
+      return state.paused() == (step.action == Action::kPause);
+    case Action::kThrottle:
+      return state.throttle() == step.number;
+    case Action::kShift:
+      return state.read_percent() == step.number && state.schedule().empty() &&
+             state.compare_one_in() == 1;
+    case Action::kCutover:
+      return state.cluster_is_primary();
+    case Action::kRollback:
+      return !state.cluster_is_primary() && state.read_percent() == 0 &&
+             state.phase() != v1::MIGRATION_SWITCHING;
+    case Action::kAbort:
+      return state.phase() == v1::MIGRATION_ABORTED;
+    case Action::kFinalize:
+      return state.phase() == v1::MIGRATION_FINALIZED;
+    default:
+      return std::nullopt;
+  }
+}
 
 std::optional<bool> Succeeds(const LiveStep& command, const v1::LiveState& state) {
   const bool running = IsRunning(state);

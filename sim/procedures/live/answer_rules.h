@@ -12,6 +12,12 @@
 
 namespace graphdb::sim {
 
+// `source` is the argument of `start`.
+v1::MigrateRequest CommandOf(const LiveStep& step, const std::string& source);
+
+// Whether the state is the one that the command asks for. Unset if the command has no such state.
+std::optional<bool> IsGoal(const LiveStep& step, const v1::LiveState& state);
+
 // Whether the command succeeds in this state. Unset if that also depends on the follower's lag or
 // on the source.
 std::optional<bool> Succeeds(const LiveStep& command, const v1::LiveState& state);

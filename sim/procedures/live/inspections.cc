@@ -295,6 +295,22 @@ bool InspectFeed(LiveParts& parts) {
   return !parts.feed.begun() || (parts.feed.ReadAgain() && MisuseFeed(parts));
 }
 
+bool InspectForeignRequest(LiveParts& parts) {
+  v1::ClientRequest request;
+  AddGetNode(request.mutable_batch(), IdOf(FixedNode::kAnchor));
+  request.mutable_routing()->set_migration_id("another");
+  request.set_retry(parts.deployment.seed() % 2 == 0);
+  const auto unanswered = [](const CallResult& result) { return !Answered(result); };
+  const CallResult result = parts.terminals.first().Ask(request, {.repeats = unanswered});
+  const v1::ErrorInfo& error = result.response.error();
+  const v1::ErrorReason expected = request.retry() ? v1::OUTCOME_UNKNOWN : v1::UNAVAILABLE_SHARD;
+  if (error.code() != 0 && !error.has_redirect()) return !parts.deployment.ended();  // it is down
+  return (error.redirect().kind() == v1::Redirect::MOVED && error.reason() == expected) ||
+         parts.deployment.Fail(Mismatch("refusal", "a request for another migration",
+                                        v1::ErrorReason_Name(expected) + " with a redirect",
+                                        Describe(result)));
+}
+
 bool InspectEnd(LiveParts& parts) {
   if (!parts.terminals.GiveFutileCommands() || !MisuseCopy(parts) || !InspectAudit(parts)) {
     return false;

@@ -24,6 +24,8 @@ bool InspectSafeguards(LiveParts& parts);
 bool InspectHold(LiveParts& parts);
 // The change feed begins where it is asked to. Requires consumers that have caught up.
 bool InspectFeed(LiveParts& parts);
+// The cluster does not run a request that a proxy has meant for another migration.
+bool InspectForeignRequest(LiveParts& parts);
 // After the end, the audit log, the holds and the proxies' views are as the state requires.
 bool InspectEnd(LiveParts& parts);
 

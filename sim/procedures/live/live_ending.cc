@@ -69,7 +69,8 @@ bool Ending::Run() {
   if (!(terminals_.cluster_lost() ? LeaveLostCluster() : DriveToTheEnd()) || !CheckService()) {
     return false;
   }
-  return parts_.feed.CatchUp() && InspectFeed(parts_) && (!inspects_ || InspectEnd(parts_));
+  return parts_.feed.CatchUp() && InspectFeed(parts_) && InspectForeignRequest(parts_) &&
+         (!inspects_ || InspectEnd(parts_));
 }
 
 bool Ending::CheckHistory(LedgerGraph* graph) {
@@ -220,6 +221,12 @@ bool Ending::CheckFollower() {
     return false;
   }
   if (inspects_ && (!InspectHold(parts_) || changed())) return false;
+  // A cluster that follows answers reads, by itself or through the source.
+  const v1::BatchRequest read = ReadsOf({IdOf(FixedNode::kAnchor)}, 1)[0];
+  if (follower == Side::kCluster &&
+      (!parts_.clients.Require(read, /*write=*/false, Host::Node(follower, 0)) || changed())) {
+    return false;
+  }
   // A write whose client has given up may commit even now. The follower then has to catch up again.
   if (parts_.history.newest_commit() != newest) return false;
   watch_.CheckDigests();

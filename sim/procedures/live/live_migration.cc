@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/client/users.h"
+#include "sim/env/mutants_on.h"
 #include "sim/procedures/drills/proxy_trial.h"
 #include "sim/procedures/live/deferred_steps.h"
 #include "sim/procedures/live/inspections.h"
@@ -12,6 +13,7 @@
 #include "sim/procedures/live/operator_tasks.h"
 #include "sim/procedures/live/stray_proxy.h"
 #include "sim/procedures/live/switch_backups.h"
+#include "sim/procedures/live/trials/trials.h"
 #include "sim/procedures/migration/ordinary_steps.h"
 #include "sim/scenario/combinations.h"
 
@@ -120,15 +122,24 @@ class LiveMigration final : public Activity {
     return deployment_.For(deployment_.outside().options().duration);
   }
 
-  bool Check() override {
-    constexpr int kProxyTrials = 8;
-    if (!CheckMigration(parts_) || !parts_.feed.Check()) return false;
-    if (!deployment_.outside().options().migration->inspect) return true;
-    Random rng(StreamSeed(deployment_.seed(), "migration.proxy_trial", 0));
-    return deployment_.Check(Side::kCluster, TryProxies(kProxyTrials, rng));
+  bool Check() override { return CheckMigration(parts_) && parts_.feed.Check(); }
+
+  bool Conclude() override {
+    constexpr int kProxyTrials = 4;
+    const std::map<std::string, uint64_t> before = CoverCounts();
+    Random rng(StreamSeed(deployment_.seed(), "migration.trials", 0));
+    const bool passed = deployment_.Check(Side::kCluster, TryProxies(kProxyTrials, rng)) &&
+                        deployment_.Check(Side::kCluster, jobs::TryJobs(rng));
+    probes_of_trials_ = CoverCounts();
+    for (const auto& [probe, count] : before) probes_of_trials_[probe] -= count;
+    return passed;
   }
 
   void Collect(RunResult* result) override {
+    // The probes say what the migration itself has reached.
+    for (const auto& [probe, count] : probes_of_trials_) {
+      if ((result->cover[probe] -= count) == 0) result->cover.erase(probe);
+    }
     result->AddClients(parts_.clients.counters());
     result->faults.insert(deferred_.counts().begin(), deferred_.counts().end());
     result->faults.insert(parts_.network.fault_counts().begin(),
@@ -173,6 +184,7 @@ class LiveMigration final : public Activity {
   ScenarioFaults faults_{deployment_};
   StrayProxy stray_{deployment_, parts_.network};
   SwitchBackups both_backups_{deployment_, parts_.terminals, parts_.watch, parts_.history};
+  std::map<std::string, uint64_t> probes_of_trials_;
 };
 
 }  // namespace

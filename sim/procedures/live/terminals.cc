@@ -38,33 +38,6 @@ LiveStep OppositeOf(const LiveStep& step) {
   }
 }
 
-// Whether the state is the one that the command asks for. Unset if the command has no such state.
-std::optional<bool> IsGoal(const LiveStep& step, const v1::LiveState& state) {
-  switch (step.action) {
-    case Action::kStart:
-      return IsRunning(state);
-    case Action::kPause:
-    case Action::kResume:
-      return state.paused() == (step.action == Action::kPause);
-    case Action::kThrottle:
-      return state.throttle() == step.number;
-    case Action::kShift:
-      return state.read_percent() == step.number && state.schedule().empty() &&
-             state.compare_one_in() == 1;
-    case Action::kCutover:
-      return state.cluster_is_primary();
-    case Action::kRollback:
-      return !state.cluster_is_primary() && state.read_percent() == 0 &&
-             state.phase() != v1::MIGRATION_SWITCHING;
-    case Action::kAbort:
-      return state.phase() == v1::MIGRATION_ABORTED;
-    case Action::kFinalize:
-      return state.phase() == v1::MIGRATION_FINALIZED;
-    default:
-      return std::nullopt;
-  }
-}
-
 // Whether a switch, or the whole migration, has ended between the first state and the last.
 bool HasSeenOutcome(absl::Span<const v1::LiveState> states) {
   const auto ends = [](const v1::LiveState& before, const v1::LiveState& after) {
@@ -132,50 +105,10 @@ migrate::AdminCall Terminals::CallTo(Side side) {
 }
 
 v1::ClientRequest Terminals::RequestOf(const LiveStep& step) {
-  v1::ClientRequest request;
-  v1::MigrateRequest& command = *request.mutable_admin()->mutable_migrate();
-  command.set_actor("operator");
   const auto address = [](std::string* out, Host host) { *out += host.address(); };
-  switch (step.action) {
-    case Action::kStart:
-      command.set_start(absl::StrJoin(network_.NodesOf(Side::kSource), ",", address));
-      break;
-    case Action::kPause:
-      command.set_pause(true);
-      break;
-    case Action::kResume:
-      command.set_resume(true);
-      break;
-    case Action::kThrottle:
-      command.set_throttle(step.number);
-      break;
-    case Action::kShift:
-      command.mutable_shift_reads()->add_percents(step.number);
-      command.mutable_shift_reads()->set_compare_one_in(1);
-      break;
-    case Action::kSchedule:
-      for (const uint32_t percent : {10u, 50u, 100u}) {
-        command.mutable_shift_reads()->add_percents(percent);
-      }
-      command.mutable_shift_reads()->set_interval_ms(step.number);
-      break;
-    case Action::kCutover:
-    case Action::kDryRun:
-      command.mutable_cutover()->set_dry_run(step.action == Action::kDryRun);
-      break;
-    case Action::kRollback:
-      command.mutable_rollback();
-      break;
-    case Action::kRepair:
-      command.set_repair(true);
-      break;
-    case Action::kAbort:
-      command.set_abort(true);
-      break;
-    default:
-      GRAPHDB_CHECK(step.action == Action::kFinalize) << StepText(step);
-      command.set_finalize(true);
-  }
+  v1::ClientRequest request;
+  *request.mutable_admin()->mutable_migrate() =
+      CommandOf(step, absl::StrJoin(network_.NodesOf(Side::kSource), ",", address));
   return request;
 }
 
