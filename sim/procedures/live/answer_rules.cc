@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
@@ -131,6 +132,14 @@ bool IsHealthy(const v1::LiveState& state) {
   return state.phase() == v1::MIGRATION_STREAMING && !state.paused() && !IsKnownToDiffer(state);
 }
 
+// Whether `state` is at the first step of `schedule`, so that repeating it changes nothing.
+bool HasJustBegun(const LiveStep& schedule, const v1::LiveState& state) {
+  std::vector<uint32_t> percents = {state.read_percent()};
+  percents.insert(percents.end(), state.schedule().begin(), state.schedule().end());
+  return state.schedule_interval_ms() == schedule.number &&
+         absl::c_equal(percents, CommandOf(schedule, "").shift_reads().percents());
+}
+
 std::optional<bool> SwitchSucceeds(bool to_cluster, const v1::LiveState& state) {
   const bool there = state.cluster_is_primary() == to_cluster;
   if (!IsRunning(state)) return there && HasEnded(state);
@@ -238,6 +247,7 @@ std::optional<bool> Succeeds(const LiveStep& command, const v1::LiveState& state
     case Action::kSchedule:
       if (!running || state.cluster_is_primary()) return false;
       if (command.action == Action::kShift && command.number <= state.read_percent()) return true;
+      if (command.action == Action::kSchedule && HasJustBegun(command, state)) return true;
       // A schedule ends at 100 percent.
       if (state.read_percent() == 100 || IsHealthy(state)) return std::nullopt;
       return false;

@@ -199,10 +199,9 @@ class DriverTrial {
     findings_.Succeeds(cluster_.Await(Send(dry_run)).status());
     findings_.Equal("the changes by a stale command and a dry run", 0,
                     state().audit_size() - states_[0].audit_size());
-    for (uint32_t left = 5; left > 0; --left) {
+    for (int left = 5; left > 0; --left) {
       const auto action = static_cast<Action>(rng_.Between(1, static_cast<int>(Action::kFinalize)));
-      // Each schedule differs from the last, since repeating one is no transition.
-      Give(action, action == Action::kSchedule ? 10'000 + left : 50).IgnoreError();
+      Give(action, action == Action::kSchedule ? 10'000 : 50).IgnoreError();
       if (rng_.Chance(2, 3)) continue;
       const bool is_ended = HasEnded(state());
       const absl::Status verified = Verified(rng_.Below(2)).status();
