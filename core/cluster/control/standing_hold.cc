@@ -122,14 +122,15 @@ Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHol
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
                               co_await ControlUntil(job, close, resolved));
   if (shards != nullptr) *shards = replies;
+  bool all_have_ended = true;
   for (const v1::ShardControlReply& shard : replies) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardHold* const held, FindIntact(shard, hold.id()));
     v1::ReadChanges& range = log.ranges.emplace_back();
     range.set_packed(true);
     range.set_first(held->first_change());
     range.set_end(shard::EndsAtSwitch(*held) ? held->end_change() : shard.next_change());
-    // The other shards are fenced, and have applied every commit.
     if (shard::EndsAtSwitch(*held)) log.end = held->primary_to();
+    all_have_ended = all_have_ended && shard::EndsAtSwitch(*held);
     log.changes_above = std::max(log.changes_above, Timestamp(held->changes_above()));
     log.expires = log.expires || held->changes_above() == 0;
     const uint64_t used = shard.change_bytes() - held->bytes_at_start();
@@ -137,6 +138,12 @@ Task<absl::StatusOr<ClosedLog>> CloseLog(const Context& context, v1::StandingHol
         std::max(log.budget_used_percent, used * 100 / std::max<uint64_t>(held->budget_bytes(), 1));
   }
   if (log.end.has_value()) {
+    // A shard that has not ended has only resolved `log.at`, and may have answered before the
+    // fence.
+    if (!all_have_ended && log.at.value() < log.end->timestamp() &&
+        !GRAPHDB_MUTANT("rule-B11.answers-after-fence")) {
+      co_return absl::UnavailableError("a live migration is changing the role of this database");
+    }
     log.at = Timestamp(log.end->timestamp());
     co_return log;
   }
