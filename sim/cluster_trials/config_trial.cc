@@ -292,7 +292,7 @@ class SyncTrial final : public ClusterTrial {
   void AnswerOne(bool fails) {
     if (reads_.empty()) return;
     const auto place = reads_.begin() + Below(reads_.size());
-    const Read read = *place;
+    const Read read = std::move(*place);
     reads_.erase(place);
     read.done(fails ? std::nullopt : std::optional(read.revision));
   }

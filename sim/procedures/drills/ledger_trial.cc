@@ -184,7 +184,7 @@ class LedgerTrial {
   void MeetRefusals() {
     store_.Note("an import may not begin, and then has a batch that is refused");
     const LedgerCommand calm(store_, [] { return true; });
-    const absl::Status refusal = absl::PermissionDeniedError("not now");
+    absl::Status refusal = absl::PermissionDeniedError("not now");
     store_.Expect(ledger_.Open(calm, [&refusal] { return refusal; }).status() == refusal,
                   "an import has begun without consent");
     ExpectGraph(0, 0);

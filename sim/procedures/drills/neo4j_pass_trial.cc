@@ -99,7 +99,7 @@ class Neo4jPassTrial : public PartTrial {
                 SizeText(pass.totals().nodes, pass.totals().relationships));
     CheckGraph(visited);
     file_.bytes().back() ^= 1;
-    const absl::Status damaged = pass.ForEach([](absl::string_view) { return false; }, visit);
+    absl::Status damaged = pass.ForEach([](absl::string_view) { return false; }, visit);
     ExpectCode("reading a damaged work file", absl::StatusCode::kResourceExhausted, damaged);
     if (file_failure_.struck()) return damaged;
     file_.bytes().resize(rng_.Below(file_.size()));
