@@ -82,7 +82,10 @@ void GroupHost::BeginLoad(raft::Entry entry) {
       if (halted_) return;
       if (!status.ok()) return Halt(status);
       loading_ = false;
+      // A follower that waited for its next burst after each load could fall behind without limit.
+      const Burst before = std::exchange(burst_, Burst::kRunning);
       PumpAfter([this] { ApplyEntries(std::exchange(behind_load_, {})); });
+      burst_ = before;
     });
   });
 }
