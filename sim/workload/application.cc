@@ -1,8 +1,11 @@
 #include "sim/workload/application.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/storage/element_keys.h"
+#include "core/storage/mvcc.h"
 #include "sim/check/history.h"
 #include "sim/model/version_history.h"
 #include "sim/oracles/requests.h"
@@ -10,6 +13,15 @@
 #include "sim/workload/trials/trials.h"
 
 namespace graphdb::sim {
+namespace {
+
+Timestamp TimestampOfVersion(absl::string_view versioned_key) {
+  absl::string_view key;
+  Timestamp ts;
+  return storage::SplitVersionedKey(versioned_key, &key, &ts) ? ts : Timestamp();
+}
+
+}  // namespace
 
 Application::Application(Deployment& deployment)
     : deployment_(deployment),
@@ -107,11 +119,18 @@ bool Application::CheckTransactions(Side side) {
 // Neither side alone has every version of a migrated graph.
 bool Application::CheckCountsOfMigration() {
   if (!deployment_.has_source() || driver_.counts().empty()) return true;
-  const bool one_history = options_.migration->transfer == MigrationPlan::Transfer::kLive ||
-                           deployment_.primary() == Side::kCluster;
+  const bool is_live = options_.migration->transfer == MigrationPlan::Transfer::kLive;
   VersionHistory model;
-  for (const Side side : absl::MakeSpan(kBothSides).first(one_history ? 2 : 1)) {
-    for (const auto& [key, value] : deployment_.written(side)) model.Add(key, value);
+  Timestamp source_through;
+  for (const auto& [key, value] : deployment_.written(Side::kSource)) {
+    model.Add(key, value);
+    source_through = std::max(source_through, TimestampOfVersion(key));
+  }
+  // The import of a later snapshot deletes what is gone at a timestamp of its own choice.
+  for (const auto& [key, value] : deployment_.written(Side::kCluster)) {
+    const bool continues =
+        deployment_.primary() == Side::kCluster && TimestampOfVersion(key) > source_through;
+    if (is_live || continues) model.Add(key, value);
   }
   for (const GraphCount& told : driver_.counts()) {
     GraphCount found{told.at};

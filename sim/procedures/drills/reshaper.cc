@@ -249,7 +249,8 @@ Task<bool> Reshaper::Step(bool may_destroy) {
   if (dice < 6)
     co_return co_await Drain(state.nodes(static_cast<int>(DrawNode().value())).name(), false);
   if (dice < 8) co_return co_await Drain(state.nodes(static_cast<int>(node.value())).name(), true);
-  if (dice < 9) co_return co_await FillDisks();
+  // The operator of a migration does not expect its imports to be refused.
+  if (dice < 9 && !world_.options().migration.has_value()) co_return co_await FillDisks();
   if (dice < 10 || !may_destroy || !IsSettled(state)) {
     Forge(DrawNode());
     co_return true;
@@ -260,7 +261,7 @@ Task<bool> Reshaper::Step(bool may_destroy) {
 Task<void> Reshaper::RegainShape() {
   Note("wait for the moves to end");
   co_await AwaitDeletions(co_await AwaitSettled());
-  if (rng_.Chance(1, 3)) co_await CheckRefusalOfWrites();
+  if (rng_.Chance(1, 3) && !world_.options().migration.has_value()) co_await CheckRefusalOfWrites();
   if (rng_.Chance(1, 3)) (void)co_await Replace(DrawVictim(), /*from_old_copy=*/true);
   Note("give every node every shard");
   v1::MembershipRequest request;
