@@ -111,6 +111,8 @@ class SearchOperator : public Operator {
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     out->Reset(plan_.width);
+    // A DISTINCT that spills gives its rows after the end of the search, in batches of its own.
+    if (settled_ != nullptr) *settled_ = false;
     size_t work = 0;
     while (out->rows() < context_.limits().batch_rows) {
       ++work;
