@@ -74,9 +74,12 @@ MaybeViolation CauseWatch::Judge(const Incidents::FailedCall& call) const {
       code == absl::StatusCode::kInternal ||
       (code == absl::StatusCode::kDataLoss && error.reason() != v1::WRONG_STATE);
   if (blames_itself && !Damaged()) return Needless(call.gateway, answered(), kIntact);
+  // A retry may be too old to be settled, or be overtaken by another.
+  const bool is_of_retry =
+      absl::StrContains(error.message(), "retry") || absl::StrContains(error.message(), "attempt");
   const bool blames_peers =
       (code == absl::StatusCode::kUnavailable && error.reason() == v1::UNAVAILABLE_SHARD) ||
-      (code == absl::StatusCode::kUnknown && error.reason() == v1::OUTCOME_UNKNOWN);
+      (code == absl::StatusCode::kUnknown && error.reason() == v1::OUTCOME_UNKNOWN && !is_of_retry);
   if (!blames_peers || world_.options().migration || Disturbed()) return std::nullopt;
   return Needless(call.gateway, answered(), "no fault has happened");
 }
