@@ -121,6 +121,7 @@ void Driver::SetupStep(uint32_t first_client,
 
 void Driver::StartLoad() {
   loading_ = true;
+  load_began_ = world_.now();
   for (Client& client : clients_) Think(client);
 }
 
@@ -136,6 +137,9 @@ void Driver::LoadStep(Client& client) {
   client.thinking = false;
   if (!loading_) return;
   if (client.follow_up) return Send(client, *std::exchange(client.follow_up, std::nullopt));
+  // A stream with tiny pages may be slower than the load, and the graph would grow without limit.
+  constexpr Duration kMigrationLoadMax = Duration::Seconds(60);
+  if (world_.options().migration && world_.now() - load_began_ > kMigrationLoadMax) return;
   if (client.only != nullptr) {
     const std::vector<uint64_t>& numbers = client.only->numbers;
     const auto next = std::lower_bound(numbers.begin(), numbers.end(), client.next_number);

@@ -101,6 +101,7 @@ class Driver {
   uint32_t setups_left_ = 0;
   uint32_t finals_left_ = 0;
   bool loading_ = false;
+  Duration load_began_;
   std::set<std::string> drops_;
 };
 
