@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/env/cache_files.h"
 
 namespace graphdb::cluster::read_cache {
@@ -23,6 +24,7 @@ std::string ImageOrigin::StoreAndHistory() const {
 
 // An operator may settle a dispute between replicas by replacing a node that reports no damage.
 int ImageOrigin::RetiredStores() const {
+  if (GRAPHDB_MUTANT("rule-D2.empties-caches")) return 0;
   int retired = 0;
   for (const v1::Member& member : context_.host.Meta().topology().members()) {
     retired += member.retired_stores_size();
