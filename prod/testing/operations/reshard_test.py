@@ -115,7 +115,9 @@ class ReshardTest(ClusterTest):
         cursor = changes(old, "oldest")[-1]["cursor"]
 
         self.switch("cutover")
-        self.assertIn("Migration: primary", new.cli("cluster", "status"))
+        # The status is a node's own view, and its replicas apply the switch a moment later.
+        eventually("the new role in the status",
+                   lambda: "Migration: primary" in new.cli("cluster", "status"))
         self.check_primary(new, elements, definitions)
         elements = self.replace_relationships(new, 2, used_ids)
         self.switch("rollback")
