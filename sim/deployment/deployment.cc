@@ -48,6 +48,8 @@ Deployment::Deployment(uint64_t seed, std::optional<Setup> source, Setup cluster
     source_.emplace(source->options, Replaceable(Side::kSource, std::move(source->factory)),
                     source_trace_, &outside().loop());
     source_->world().trace().NameNodesAsSource();
+    // Each database reports the faults of the other and of the network between them.
+    for (const Side side : kBothSides) world(side).incidents().NoteDisturbance();
   }
   cluster_.Activate(this);
 }

@@ -1,5 +1,7 @@
 #include "sim/oracles/cause_watch.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -29,6 +31,24 @@ bool IsHarmless(absl::string_view site) {
                                              "txn.tiny_read_cache"};
   return absl::c_any_of(kPrefixes,
                         [site](absl::string_view one) { return absl::StartsWith(site, one); });
+}
+
+// The same reasons are also given for causes that are no fault, such as a retry that is too old.
+bool BlamesPeer(const v1::ErrorInfo& error) {
+  constexpr absl::string_view kPhrases[] = {"no answer", "not answer", "no leader", "no timestamp"};
+  const auto says = [&error](absl::string_view phrase) {
+    return absl::StrContains(error.message(), phrase);
+  };
+  return (error.reason() == v1::UNAVAILABLE_SHARD || error.reason() == v1::OUTCOME_UNKNOWN) &&
+         absl::c_any_of(kPhrases, says);
+}
+
+// Whether the run's machines alone can make a call time out.
+bool IsSlow(const RunOptions& options) {
+  const Duration longest =
+      std::max({options.disk.sync_latency_max, options.hop_max, options.worker_delay_max});
+  return longest > Duration::Milliseconds(10) || options.network != LinkProfile() ||
+         !options.slow_links.empty() || options.join_delay != Duration();
 }
 
 Violation Needless(NodeId node, absl::string_view what, absl::string_view absent) {
@@ -74,19 +94,19 @@ MaybeViolation CauseWatch::Judge(const Incidents::FailedCall& call) const {
       code == absl::StatusCode::kInternal ||
       (code == absl::StatusCode::kDataLoss && error.reason() != v1::WRONG_STATE);
   if (blames_itself && !Damaged()) return Needless(call.gateway, answered(), kIntact);
-  // A retry may be too old to be settled, or be overtaken by another.
-  const bool is_of_retry =
-      absl::StrContains(error.message(), "retry") || absl::StrContains(error.message(), "attempt");
-  const bool blames_peers =
-      (code == absl::StatusCode::kUnavailable && error.reason() == v1::UNAVAILABLE_SHARD) ||
-      (code == absl::StatusCode::kUnknown && error.reason() == v1::OUTCOME_UNKNOWN && !is_of_retry);
-  if (!blames_peers || world_.options().migration || Disturbed()) return std::nullopt;
+  if (!BlamesPeer(error) || IsSlow(world_.options()) || Disturbed()) return std::nullopt;
   return Needless(call.gateway, answered(), "no fault has happened");
 }
 
 MaybeViolation CauseWatch::Look() {
   for (const Incidents::Stop& stop : world_.incidents().TakeStops()) {
-    if (auto violation = Judge(stop)) return violation;
+    if (auto violation = Judge(stop)) stopped_ = {stop.node, world_.now(), *std::move(violation)};
+  }
+  // A node that keeps stopping is a failure of liveness, whose report says more.
+  constexpr Duration kRecoveredAfter = Duration::Milliseconds(100);
+  if (stopped_.has_value() && world_.Up(stopped_->node) &&
+      world_.now() > stopped_->at + world_.options().supervisor_delay + kRecoveredAfter) {
+    return stopped_->violation;
   }
   for (const Incidents::FailedCall& call : world_.incidents().TakeFailedCalls()) {
     if (auto violation = Judge(call)) return violation;

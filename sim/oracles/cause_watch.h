@@ -7,6 +7,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
+
 #include "sim/check/history.h"
 #include "sim/env/buggify.h"
 #include "sim/world/world.h"
@@ -22,6 +24,12 @@ class CauseWatch {
   MaybeViolation Look();
 
  private:
+  struct NeedlessStop {
+    NodeId node;
+    Duration at;
+    Violation violation;
+  };
+
   MaybeViolation Judge(const Incidents::Stop& stop) const;
   MaybeViolation Judge(const Incidents::FailedCall& call) const;
   bool Damaged() const;
@@ -29,6 +37,7 @@ class CauseWatch {
 
   World& world_;
   const Buggify& buggify_;
+  std::optional<NeedlessStop> stopped_;  // the latest
 };
 
 }  // namespace graphdb::sim

@@ -43,7 +43,7 @@ class Incidents {
   }
   // A node's folders, devices or config were changed in a way that may stop it.
   void NoteTampering() { tampered_ = true; }
-  // A node has gone down, or was struck by an action of a fault plan.
+  // Something has happened that may fail a request, such as a crash or an action of a fault plan.
   void NoteDisturbance() { disturbed_ = true; }
 
   // These return what has happened since their last call.
