@@ -129,7 +129,7 @@ bool RemoteNetwork::IsCut(Host from, Host to) {
 }
 
 bool RemoteNetwork::Happens(Random& random, uint32_t percent, const char* fault) {
-  if (!random.Chance(percent, 100) || !deployment_.faults_on()) return false;
+  if (!random.Chance(percent, 100) || reliable_ || !deployment_.faults_on()) return false;
   ++fault_counts_[fault];
   return true;
 }

@@ -77,6 +77,8 @@ class RemoteNetwork {
   void BreakCallsTo(uint32_t proxy);
   // Until then nothing that `from` sends reaches `to`.
   void Cut(Host from, Host to, Duration until);
+  // While it is reliable, the rates do not apply.
+  void SetReliable(bool reliable) { reliable_ = reliable; }
   // When the last delayed request arrives.
   Duration late_until() const { return late_until_; }
   // Is called when a request of the driver reaches the source, with null, and with its response.
@@ -118,6 +120,7 @@ class RemoteNetwork {
   ProxyHandler proxy_handler_;
   LinkListener link_listener_;
   Duration late_until_;
+  bool reliable_ = false;
   std::map<std::string, uint64_t> fault_counts_;
 };
 

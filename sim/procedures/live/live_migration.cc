@@ -76,7 +76,7 @@ class LiveMigration final : public Activity {
     }
     parts_.proxies.StartAll();
     parts_.application.driver().ConnectTo(Gateways(parts_.network, parts_.proxies.hosts()));
-    return parts_.clients.SetUp() && parts_.application.CreateData() && both_backups_.Start();
+    return parts_.clients.SetUp() && CreateData() && both_backups_.Start();
   }
 
   void Start() override {
@@ -147,6 +147,15 @@ class LiveMigration final : public Activity {
   }
 
  private:
+  // Every write of a set-up has to be acknowledged. After a lost message, the answer may rightly be
+  // that its outcome is no longer known.
+  bool CreateData() {
+    parts_.network.SetReliable(true);
+    const bool created = parts_.application.CreateData();
+    parts_.network.SetReliable(false);
+    return created;
+  }
+
   // Without the cluster, the source may stay fenced until the operator steps in.
   bool ProbeProxies() {
     const auto write = [this](const v1::BatchRequest& batch, uint32_t proxy) {
