@@ -60,7 +60,7 @@ bool IsCached(absl::string_view key) {
 
 std::unique_ptr<env::KvIterator> RecordCache::Iterate(absl::string_view lower,
                                                       absl::string_view upper) const {
-  if (relationships_.IsAbsent(engine_, lower, upper)) return std::make_unique<env::EmptyIterator>();
+  if (unused_ids_.IsAbsent(engine_, lower, upper)) return std::make_unique<env::EmptyIterator>();
   return engine_.Iterate(lower, upper);
 }
 
@@ -75,6 +75,7 @@ absl::StatusOr<std::optional<std::string>> RecordCache::Get(absl::string_view ke
 }
 
 bool RecordCache::Contradicts(absl::string_view key, absl::string_view value) const {
+  if (unused_ids_.Denies(key)) return true;
   if (const std::optional<std::string>* const known = records_.Find(key)) return *known != value;
   const auto* const absent_from = IsOfSeries(key) ? absent_from_.Find(SeriesOf(key)) : nullptr;
   return absent_from != nullptr && absent_from->has_value() && NumberOf(key) >= **absent_from;
@@ -110,12 +111,12 @@ void RecordCache::NoteInSeries(absl::string_view key) {
 void RecordCache::Clear() {
   records_.Clear();
   absent_from_.Clear();
-  relationships_.Clear();
+  unused_ids_.Clear();
 }
 
 absl::Status RecordCache::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   for (const env::KvBatch::Op& op : batch.ops()) {
-    if (op.kind == env::KvBatch::Kind::kPut) relationships_.NotePut(op.key);
+    if (op.kind == env::KvBatch::Kind::kPut) unused_ids_.NotePut(op.key, op.value);
     if (op.kind == env::KvBatch::Kind::kDeleteRange) {
       if (!GRAPHDB_MUTANT("storage.records-survive-range")) records_.Clear();
     } else if (IsOfSeries(op.key)) {

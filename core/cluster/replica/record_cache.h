@@ -5,7 +5,7 @@
 // Every commit also looks for records that seldom exist: the retry records of its session and
 // sequence, and the record of its transaction. The keys of such a *series* differ in a number at
 // their end, and the cache remembers from which number on the series has no record.
-// RelationshipBounds does the same for the ids of new relationships, and DeadSpans for the ranges
+// UnusedIds does the same for the ids of new nodes and relationships, and DeadSpans for the ranges
 // that reads have found dead.
 //
 // Invariants:
@@ -21,7 +21,7 @@
 #include <utility>
 
 #include "core/base/lookup_map.h"
-#include "core/cluster/replica/relationship_bounds.h"
+#include "core/cluster/replica/unused_ids.h"
 #include "core/env/kv_engine.h"
 #include "core/storage/dead_spans.h"
 
@@ -35,7 +35,7 @@ class RecordCache final : public env::KvEngine {
   explicit RecordCache(env::KvEngine& engine) : engine_(engine) {}
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
-  // Whether Get would answer from memory with anything but `value`.
+  // Whether a read would answer from memory with anything but `value`.
   bool Contradicts(absl::string_view key, absl::string_view value) const;
   absl::Status Write(ShardId shard, LogIndex index, env::KvBatch batch) override;
 
@@ -75,7 +75,7 @@ class RecordCache final : public env::KvEngine {
   mutable LookupMap<std::string, std::optional<std::string>> records_;
   // By key without its number. Unset until a search has found the end of the series.
   mutable LookupMap<std::string, std::optional<uint64_t>> absent_from_;
-  mutable RelationshipBounds relationships_;
+  mutable UnusedIds unused_ids_;
   mutable storage::DeadSpans dead_spans_;
 };
 

@@ -59,11 +59,16 @@ TEST(RecordCacheTest, RecordsOfASeriesEqualThoseOfTheEngineInAnyOrder) {
   }
 }
 
-std::string RelationshipAt(uint16_t slot, uint64_t counter) {
-  return storage::RelationshipKey(RelationshipId(storage::UnmixToId(Slot(slot), counter)));
+// The ids of slot 0 from `first` on.
+std::vector<uint64_t> IdsOfOneSlot(uint64_t first, size_t count) {
+  std::vector<uint64_t> ids;
+  for (uint64_t id = first; ids.size() < count; ++id) {
+    if (storage::SlotOfRaw(id) == Slot(0)) ids.push_back(id);
+  }
+  return ids;
 }
 
-void PutRelationship(const std::string& key, uint64_t step, env::KvEngine* engine) {
+void PutElement(const std::string& key, uint64_t step, env::KvEngine* engine) {
   env::KvBatch batch;
   storage::PutVersion(&batch, key, Timestamp(step), "x");
   ASSERT_TRUE(engine->Write(ShardId(1), LogIndex(step), std::move(batch)).ok());
@@ -73,33 +78,47 @@ bool Exists(const env::KvReader& reader, const std::string& key) {
   return storage::NewestVersion(reader, key)->has_value();
 }
 
-TEST(RecordCacheTest, RelationshipsEqualThoseOfTheEngineHoweverManyItBeganWith) {
-  for (const uint64_t before : {0u, 5u, 1000u}) {
+TEST(RecordCacheTest, ElementsEqualThoseOfTheEngineHoweverManyItBeganWith) {
+  const std::vector<uint64_t> allocated = IdsOfOneSlot(1, 120);
+  const std::vector<uint64_t> imported = IdsOfOneSlot(storage::kImportIdsBegin, 120);
+  for (uint64_t seed = 0; seed < 200; ++seed) {
     storage::MemoryKv engine;
     RecordCache cache(engine);
-    Random random(before);
-    for (uint64_t step = 1; step <= before + 500; ++step) {
+    Random random(seed);
+    const uint64_t before = random.Below(50);
+    for (uint64_t step = 1; step <= 100; ++step) {
       const auto any_key = [&] {
-        const auto slot = static_cast<uint16_t>(random.Below(2));
-        return RelationshipAt(slot, step + random.Below(6));
+        const uint64_t id = (random.Chance(1, 8) ? imported : allocated)[step + random.Below(20)];
+        return random.Chance(1, 2) ? storage::NodeKey(ElementId(id))
+                                   : storage::RelationshipKey(RelationshipId(id));
       };
       if (step <= before) {
-        PutRelationship(any_key(), step, &engine);
+        PutElement(any_key(), step, &engine);
         continue;
       }
-      const std::string read = any_key();
-      ASSERT_EQ(Exists(cache, read), Exists(engine, read)) << before << " " << step;
-      PutRelationship(any_key(), step, &cache);
+      for (int reads = 0; reads < 4; ++reads) {
+        const std::string read = any_key();
+        ASSERT_EQ(Exists(cache, read), Exists(engine, read)) << seed << " " << step;
+      }
+      PutElement(any_key(), step, &cache);
     }
   }
 }
 
-TEST(RecordCacheTest, NewRelationshipsAreNotLookedUp) {
+// The writes that bypass the cache show which keys it has looked up.
+TEST(RecordCacheTest, NewIdsAreNotLookedUpBelowImportedOnes) {
   storage::MemoryKv engine;
   RecordCache cache(engine);
-  EXPECT_FALSE(Exists(cache, RelationshipAt(1, 7)));
-  PutRelationship(RelationshipAt(1, 8), 1, &engine);
-  EXPECT_FALSE(Exists(cache, RelationshipAt(1, 8)));
+  const auto key = [](uint64_t id) { return storage::RelationshipKey(RelationshipId(id)); };
+  const std::vector<uint64_t> ids = IdsOfOneSlot(1, 2);
+  const uint64_t imported = IdsOfOneSlot(storage::kImportIdsBegin, 1).front();
+  PutElement(key(imported), 1, &engine);
+  EXPECT_FALSE(Exists(cache, key(ids[0])));
+  PutElement(key(ids[0]), 2, &cache);
+  PutElement(key(ids[1]), 3, &engine);
+  EXPECT_TRUE(Exists(cache, key(ids[0])));
+  EXPECT_FALSE(Exists(cache, key(ids[1])));
+  EXPECT_TRUE(Exists(cache, key(imported)));
 }
 
 TEST(RecordCacheTest, NewRequestsOfAKnownSessionAreNotLookedUp) {
