@@ -218,7 +218,8 @@ class ResultWatch::Listener final : public txn::ReadListener, public txn::Transa
     reads->data.filters.resize(reads->kept_filters);
   }
 
-  void OnMove(Timestamp start, Timestamp to, const std::set<std::string>& keys) override {
+  void OnMove(Timestamp start, Timestamp to,
+              const std::set<std::string, storage::KeyLess>& keys) override {
     TransactionReads* const reads = Find(start);
     if (reads == nullptr) return;
     ReadData data = reads->data;

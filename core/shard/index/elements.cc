@@ -61,6 +61,42 @@ absl::StatusOr<graph::Node> DecodeElement(absl::string_view key, absl::string_vi
   return graph::Node{IdAt(key), {std::string(TypeOfEdge(key))}, std::move(properties)};
 }
 
+absl::StatusOr<graph::PropertyMap> DecodeSomeProperties(
+    absl::string_view key, absl::string_view record,
+    absl::FunctionRef<bool(absl::string_view)> wanted) {
+  graph::EncodedNode parts;
+  if (IsEdgeKey(key)) {
+    GRAPHDB_ASSIGN_OR_RETURN(parts.properties, graph::SplitRelationshipProperties(record));
+  } else {
+    GRAPHDB_ASSIGN_OR_RETURN(parts, graph::SplitNode(record));
+  }
+  graph::PropertyMap properties;
+  absl::Status decoded;
+  GRAPHDB_RETURN_IF_ERROR(graph::ForEachEncodedProperty(
+      parts.properties, [&](absl::string_view name, absl::string_view bytes) {
+        if (!wanted(name)) return;
+        ByteReader in(bytes);
+        absl::StatusOr<graph::Value> value = graph::DecodeValue(&in);
+        decoded.Update(value.status());
+        if (value.ok()) properties.emplace_hint(properties.end(), name, *std::move(value));
+      }));
+  GRAPHDB_RETURN_IF_ERROR(decoded);
+  return properties;
+}
+
+absl::StatusOr<graph::Node> DecodePartOfElement(absl::string_view key, absl::string_view record,
+                                                absl::FunctionRef<bool(absl::string_view)> wanted) {
+  graph::Node element{IdAt(key), {}, {}};
+  GRAPHDB_ASSIGN_OR_RETURN(element.properties, DecodeSomeProperties(key, record, wanted));
+  if (IsEdgeKey(key)) {
+    element.labels.emplace_back(TypeOfEdge(key));
+  } else {
+    ByteReader in(record.substr(1));
+    GRAPHDB_ASSIGN_OR_RETURN(element.labels, graph::DecodeLabels(&in));
+  }
+  return element;
+}
+
 absl::StatusOr<graph::Value> DecodeProperty(absl::string_view key, absl::string_view record,
                                             absl::string_view name) {
   if (!IsEdgeKey(key)) return graph::DecodeNodeProperty(record, name);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/graph/element.h"
@@ -43,6 +44,12 @@ absl::string_view TypeOfEdge(absl::string_view key);
 absl::StatusOr<bool> ElementHasLabel(absl::string_view key, absl::string_view record,
                                      absl::string_view label);  // empty: any
 absl::StatusOr<graph::Node> DecodeElement(absl::string_view key, absl::string_view record);
+// Like DecodeElement, but with only the properties whose names are `wanted`.
+absl::StatusOr<graph::Node> DecodePartOfElement(absl::string_view key, absl::string_view record,
+                                                absl::FunctionRef<bool(absl::string_view)> wanted);
+absl::StatusOr<graph::PropertyMap> DecodeSomeProperties(
+    absl::string_view key, absl::string_view record,
+    absl::FunctionRef<bool(absl::string_view)> wanted);
 // Null if the element lacks it.
 absl::StatusOr<graph::Value> DecodeProperty(absl::string_view key, absl::string_view record,
                                             absl::string_view name);

@@ -51,34 +51,25 @@ bool ListsLabel(const v1::ShardIndex& index, absl::string_view label) {
   return index.label() == label || absl::c_linear_search(index.more_labels(), label);
 }
 
-// Decodes the element once, and only if an index applies to it.
-class Deriver {
- public:
-  Deriver(absl::string_view key, absl::string_view record) : key_(key), record_(record) {}
-
-  absl::Status Derive(const v1::ShardIndex& index, TakeKey take) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key_, record_));
-    if (!applies) return absl::OkStatus();
-    if (!element_.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(element_, DecodeElement(key_, record_));
-    }
-    const graph::PropertyMap& properties = element_->properties;
-    if (index.entries() == v1::ShardIndex::VALUES) {
-      DeriveValues(index, properties, take);
-    } else if (index.entries() == v1::ShardIndex::TRIGRAMS) {
-      DeriveTrigrams(index, properties, take);
-    } else {
-      GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
-      DeriveTerms(index, properties, take);
-    }
-    return absl::OkStatus();
+// Decodes only the properties of the index, and only if it applies to the element.
+absl::Status DeriveKeys(const v1::ShardIndex& index, absl::string_view key,
+                        absl::string_view record, TakeKey take) {
+  GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key, record));
+  if (!applies) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap properties,
+                           DecodeSomeProperties(key, record, [&index](absl::string_view name) {
+                             return absl::c_linear_search(index.properties(), name);
+                           }));
+  if (index.entries() == v1::ShardIndex::VALUES) {
+    DeriveValues(index, properties, take);
+  } else if (index.entries() == v1::ShardIndex::TRIGRAMS) {
+    DeriveTrigrams(index, properties, take);
+  } else {
+    GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
+    DeriveTerms(index, properties, take);
   }
-
- private:
-  const absl::string_view key_;
-  const absl::string_view record_;
-  std::optional<graph::Node> element_;
-};
+  return absl::OkStatus();
+}
 
 }  // namespace
 
@@ -191,11 +182,11 @@ absl::Status CheckAnalyzer(const v1::ShardIndex& index) {
 absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
                              absl::FunctionRef<void(uint32_t, absl::string_view)> take) {
   const std::string any_node = storage::NodeKey(ElementId(1));
-  Deriver deriver(any_node, record);
   for (const v1::ShardIndex& index : indexes) {
     if (index.number() == kLabelIndexNumber || index.entries() != v1::ShardIndex::VALUES) continue;
-    GRAPHDB_RETURN_IF_ERROR(deriver.Derive(
-        index, [&](absl::string_view key, absl::string_view) { take(index.number(), key); }));
+    GRAPHDB_RETURN_IF_ERROR(
+        DeriveKeys(index, any_node, record,
+                   [&](absl::string_view key, absl::string_view) { take(index.number(), key); }));
   }
   return absl::OkStatus();
 }
@@ -212,14 +203,13 @@ absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_vi
   if (tombstone || !storage::IsElementKey(logical)) return absl::OkStatus();
   const absl::string_view record = value.substr(1);
   const absl::string_view position_and_timestamp = PositionOfKey(key);
-  Deriver deriver(logical, record);
   for (const v1::ShardIndex& index : indexes) {
     if (index.number() != kLabelIndexNumber) {
-      GRAPHDB_RETURN_IF_ERROR(deriver.Derive(index, [&](absl::string_view index_key,
-                                                        absl::string_view content) {
+      const auto add = [&](absl::string_view index_key, absl::string_view content) {
         take(absl::StrCat(PropertyPrefix(shard, index.number()), index_key, position_and_timestamp),
              content);
-      }));
+      };
+      GRAPHDB_RETURN_IF_ERROR(DeriveKeys(index, logical, record, add));
     } else if (!IsEdgeKey(key)) {
       ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
       GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, graph::DecodeLabels(&in));

@@ -25,7 +25,19 @@ constexpr bool kEntities[] = {false, true};  // whether they are relationships
 // The changes whose earlier images are in the snapshot: their places, and their keys.
 using StoredChanges = std::vector<std::pair<size_t, const std::string*>>;
 
-Task<absl::Status> AddStoredImages(TransactionView& view, const StoredChanges& stored,
+// The element as the constraints see it. Unset if `record` is null.
+absl::StatusOr<std::optional<graph::Node>> ImageOf(const ConstraintTable& table,
+                                                   absl::string_view key,
+                                                   const std::string* record) {
+  if (record == nullptr) return std::nullopt;
+  const auto mentioned = [&table](absl::string_view name) { return table.Mentions(name); };
+  GRAPHDB_ASSIGN_OR_RETURN(graph::Node element,
+                           shard::DecodePartOfElement(key, *record, mentioned));
+  return element;
+}
+
+Task<absl::Status> AddStoredImages(TransactionView& view, const ConstraintTable& table,
+                                   const StoredChanges& stored,
                                    std::vector<ElementChange>* changes) {
   KeyValues before;
   std::vector<std::string> unknown;
@@ -36,7 +48,7 @@ Task<absl::Status> AddStoredImages(TransactionView& view, const StoredChanges& s
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await view.snapshot.FetchAll(std::move(unknown), &before));
   for (const auto& [place, key] : stored) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN((*changes)[place].before, ElementOf(*key, before.Find(*key)));
+    GRAPHDB_CO_ASSIGN_OR_RETURN((*changes)[place].before, ImageOf(table, *key, before.Find(*key)));
   }
   co_return absl::OkStatus();
 }
@@ -82,7 +94,7 @@ AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const Con
     const auto& [key, buffered] = *it;
     if (!storage::IsElementKey(key)) continue;
     ElementChange change{shard::IdAt(key), {}, {}};
-    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ImageOf(table, key, buffered.record()));
     const bool is_edge = shard::IsEdgeKey(key);
     if (change.after.has_value() && !GRAPHDB_MUTANT("rule-X5.checks-properties")) {
       for (const v1::Schema* const part : table.PartsFor(change.after->labels)) {
@@ -95,7 +107,7 @@ AsyncOr<std::vector<ElementChange>> NextChanges(TransactionView& view, const Con
     changes.push_back(std::move(change));
   }
   rest->begin = it == written.end() ? rest->end : std::min(it->first, rest->end);
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, stored, &changes));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, table, stored, &changes));
   co_return changes;
 }
 
@@ -111,16 +123,16 @@ AsyncOr<std::vector<ElementChange>> ChangesOfStep(TransactionView& view,
     const auto& [key, buffered] = *entry;
     if (!storage::IsElementKey(key) || shard::IsEdgeKey(key) != relationships) continue;
     ElementChange change{shard::IdAt(key), {}, {}};
-    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ElementOf(key, buffered.record()));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(change.after, ImageOf(table, key, buffered.record()));
     if (!HasConstrainedValue(table, relationships, change.after)) continue;
     if (earlier.has_value()) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(change.before, ElementOf(key, earlier->record()));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(change.before, ImageOf(table, key, earlier->record()));
     } else if (!buffered.create) {
       stored.emplace_back(changes.size(), &key);
     }
     changes.push_back(std::move(change));
   }
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, stored, &changes));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await AddStoredImages(view, table, stored, &changes));
   co_return changes;
 }
 

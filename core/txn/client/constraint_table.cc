@@ -12,10 +12,13 @@ ConstraintTable::ConstraintTable(std::shared_ptr<const v1::Schema> schema)
   GRAPHDB_CHECK(!schema_->partial());
   for (const v1::SchemaIndex& index : schema_->indexes()) {
     if (!IsEnforced(index)) continue;
+    const auto& names = index.definition().properties();
+    properties_.insert(names.begin(), names.end());
     enforces_[index.definition().relationships() ? 1 : 0] = true;
     if (schema_->has_large()) *by_label_[index.definition().label()].add_indexes() = index;
   }
   for (const v1::KeySet& set : schema_->key_sets()) {
+    properties_.insert(set.properties().begin(), set.properties().end());
     by_generation_.emplace(set.generation(), &set);
     if (schema_->has_large()) *by_label_[set.label()].add_key_sets() = set;
   }

@@ -7,11 +7,14 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::txn {
@@ -31,6 +34,8 @@ class ConstraintTable {
   Parts PartsFor(const std::vector<std::string>& labels) const;
   // The part with everything whose label is exactly this one.
   const v1::Schema& PartOf(const std::string& label) const;
+  // Whether a constraint or a set of unique keys mentions this property.
+  bool Mentions(absl::string_view property) const { return properties_.contains(property); }
   // Null if there is none.
   const v1::KeySet* SetOf(uint64_t generation) const;
 
@@ -38,6 +43,7 @@ class ConstraintTable {
   const std::shared_ptr<const v1::Schema> schema_;
   std::map<std::string, v1::Schema> by_label_;  // of a large schema
   std::map<uint64_t, const v1::KeySet*> by_generation_;
+  std::set<std::string, std::less<>> properties_;
   std::array<bool, 2> enforces_{};  // on nodes, and on relationships
 };
 

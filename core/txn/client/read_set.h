@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/storage/key_less.h"
 #include "core/storage/keys.h"
 #include "core/txn/client/pacer.h"
 #include "core/txn/client/search_filters.h"
@@ -22,8 +23,8 @@ class ReadSet {
   // A step that touches at most this many keys of a kind is looked at more closely.
   static constexpr size_t kFewKeys = 16;
 
-  using Keys = std::set<std::string>;
-  using Ranges = std::map<std::string, std::string>;  // begin -> the farthest end
+  using Keys = std::set<std::string, storage::KeyLess>;
+  using Ranges = std::map<std::string, std::string, storage::KeyLess>;  // begin -> farthest end
   // What has been read since the savepoint.
   struct Step {
     size_t unique_keys_before = 0;

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/base/ids.h"
+#include "core/storage/key_less.h"
 #include "proto/shard.pb.h"
 
 namespace graphdb::txn {
@@ -26,7 +27,8 @@ class TransactionListener {
   virtual void OnSavepoint(Timestamp start) = 0;
   virtual void OnUndo(Timestamp start) = 0;
   // `keys` are those of the read set, which includes the keys that a cache has answered for.
-  virtual void OnMove(Timestamp start, Timestamp to, const std::set<std::string>& keys) = 0;
+  virtual void OnMove(Timestamp start, Timestamp to,
+                      const std::set<std::string, storage::KeyLess>& keys) = 0;
   virtual void OnCommit(Timestamp start, Timestamp commit) = 0;
   virtual void OnDiscard(Timestamp start) = 0;
 };

@@ -51,7 +51,8 @@ bool HasUniqueValue(const v1::Schema& schema, bool relationship,
 absl::Status CheckProperties(const v1::Schema& schema, bool relationship,
                              const graph::Node& element);
 
-// An element that a transaction writes. An image is unset where it does not exist.
+// An element that a transaction writes. An image is unset where it does not exist, and may lack the
+// properties that no constraint mentions.
 struct ElementChange {
   ElementId id;
   std::optional<graph::Node> before;
