@@ -135,7 +135,8 @@ void Applier::RefuseAtLimit() {
 }
 
 absl::StatusOr<bool> Applier::ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
-                                               const Touched& touched, bool own_nodes) {
+                                               const Touched& touched, const EdgeChanges& edges,
+                                               bool own_nodes) {
   const auto conflict = [this](std::string why) {
     Refuse(v1::VERDICT_CONFLICT, std::move(why));
     return false;
@@ -148,7 +149,7 @@ absl::StatusOr<bool> Applier::ValidateSearches(Timestamp start_ts, const v1::Txn
   }
   const ChangeFinder changes(reader_, shard_, state_, start_ts, pages_.range_entries);
   if (!GRAPHDB_MUTANT("rule-T1.validate-ranges")) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InRanges(touched.ranges));
+    GRAPHDB_ASSIGN_OR_RETURN(const bool changed, changes.InRanges(touched.ranges, edges));
     if (changed)
       return conflict("another transaction has changed elements that this one has listed");
   }
@@ -211,19 +212,26 @@ absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& 
     return false;
   }
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
-  LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared()};
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const EdgeChanges edges,
+      EdgeChanges::Since(reader_, shard_, state_, start_ts, touched.StoredEdges()));
+  LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared(), .edges = &edges};
   if (part.builds_keys()) {
     GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest,
                              NewestForeignKeyWrite(reader_, shard_, txn.session()));
     options.keys_unchanged = newest <= start_ts;
   }
   GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
+  if (!versions.newer.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
+                             RewrittenAfter(reader_, shard_, state_, start_ts, touched));
+  }
   if (versions.newer.has_value()) {
     result_->conflict_key = *std::move(versions.newer);
     Refuse(v1::VERDICT_CONFLICT, DescribeChange(reader_, result_->conflict_key, start_ts));
     return false;
   }
-  GRAPHDB_ASSIGN_OR_RETURN(bool valid, ValidateSearches(start_ts, part, touched, own_nodes));
+  GRAPHDB_ASSIGN_OR_RETURN(bool valid, ValidateSearches(start_ts, part, touched, edges, own_nodes));
   if (valid) {
     GRAPHDB_ASSIGN_OR_RETURN(valid, ValidateIntents(start_ts, part, touched, own_kinds));
   }
@@ -273,10 +281,12 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     notes_key_write_ = false;
     GRAPHDB_RETURN_IF_ERROR(NoteKeyBatch(reader_, shard_, txn.session(), commit_ts, batch_));
   }
+  std::vector<ClientWrite> writes;
+  writes.reserve(touched.writes.size());
   for (const v1::TxnWrite* write : touched.writes) {
-    GRAPHDB_RETURN_IF_ERROR(PutClientWrite(write->key(), commit_ts, write->tombstone(),
-                                           write->value(), write->create()));
+    writes.push_back({write->key(), write->value(), write->tombstone(), write->create()});
   }
+  GRAPHDB_RETURN_IF_ERROR(PutClientWrites(commit_ts, std::move(writes)));
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;
   result_->commit_ts = commit_ts;

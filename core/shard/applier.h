@@ -18,6 +18,7 @@
 #include "core/env/kv_engine.h"
 #include "core/shard/change_recorder.h"
 #include "core/shard/records.h"
+#include "core/shard/rewrites.h"
 #include "core/shard/shard_state_machine.h"
 #include "core/shard/validation.h"
 #include "core/storage/collect.h"
@@ -61,7 +62,8 @@ class Applier {
                                 const Touched& touched, uint32_t own_kinds = 0);
   // Rules T1, X3 and X5: whether the ranges, the searches and the schema are still what they were.
   absl::StatusOr<bool> ValidateSearches(Timestamp start_ts, const v1::TxnPart& part,
-                                        const Touched& touched, bool own_nodes);
+                                        const Touched& touched, const EdgeChanges& edges,
+                                        bool own_nodes);
   absl::StatusOr<bool> ValidateIntents(Timestamp start_ts, const v1::TxnPart& part,
                                        const Touched& touched, uint32_t own_kinds);
   bool ValidateUniqueKeys(const Touched& touched, const KeyVersions& versions);  // rule X7
@@ -95,7 +97,7 @@ class Applier {
   void BeginGarbageQueue();
   // At this read floor there may be something to collect.
   void NoteCollectDue(Timestamp floor);
-  // `adds` is as in PutClientWrite.
+  // `adds` is as in ClientWrite.
   absl::Status NoteClientWrite(absl::string_view key, Timestamp ts, bool tombstone, bool adds);
   // Whether a walk will find what this version of a unique key hides. If so, it schedules the walk.
   absl::StatusOr<bool> LeaveToWalk(absl::string_view key);
@@ -133,10 +135,9 @@ class Applier {
   bool SetWriteFence(const v1::WriteFence& wanted);
   // Sets the verdict if a fence, an import or a live migration stops client writes.
   bool RefusesWrites(Timestamp start_ts);
-  // Writes a version for a transaction and adds it to the entry's change record. `adds`: the key is
-  // known to have no live version.
-  absl::Status PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                              absl::string_view value, bool adds);
+  // Writes the versions of a transaction and adds them to the entry's change record.
+  absl::Status PutClientWrites(Timestamp ts, std::vector<ClientWrite> writes);
+  absl::Status PutClientWrite(Timestamp ts, const ClientWrite& write);
   absl::Status NoteEarlierWrites();
 
   absl::StatusOr<std::optional<v1::TxnRecord>> Record(const v1::TxnId& txn) const;

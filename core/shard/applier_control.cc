@@ -374,8 +374,16 @@ bool Applier::RefusesWrites(Timestamp start_ts) {
   return false;
 }
 
-absl::Status Applier::PutClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                                     absl::string_view value, bool adds) {
+absl::Status Applier::PutClientWrites(Timestamp ts, std::vector<ClientWrite> writes) {
+  GRAPHDB_ASSIGN_OR_RETURN(const bool journaled, JournalRewrites({reader_, nodes_}, shard_, ts,
+                                                                 &writes, &state_, batch_));
+  if (journaled) PutState();
+  for (const ClientWrite& write : writes) GRAPHDB_RETURN_IF_ERROR(PutClientWrite(ts, write));
+  return absl::OkStatus();
+}
+
+absl::Status Applier::PutClientWrite(Timestamp ts, const ClientWrite& write) {
+  const auto [key, value, tombstone, adds] = write;
   if (adds) additions_.push_back(batch_->ops().size());
   PutWrite(key, ts, tombstone, value);
   GRAPHDB_RETURN_IF_ERROR(NoteClientWrite(key, ts, tombstone, adds));

@@ -162,20 +162,22 @@ absl::Status Applier::PutIntents(const v1::Prepare& prepare, const Touched& touc
 
 absl::Status Applier::DropListed(Timestamp start_ts, const v1::PreparedRecord& keys,
                                  std::optional<Timestamp> commit_ts) {
-  v1::WriteIntentRecord intent;
+  std::vector<v1::WriteIntentRecord> intents(static_cast<size_t>(keys.write_keys_size()));
+  std::vector<ClientWrite> writes;
+  writes.reserve(intents.size());
   for (const std::string& key : keys.write_keys()) {
+    v1::WriteIntentRecord& intent = intents[writes.size()];
     std::string intent_key = WriteIntentKey(key);
     GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> bytes, reader_.Get(intent_key));
     if (bytes.has_value()) GRAPHDB_RETURN_IF_ERROR(ParseRecord("write intent", *bytes, &intent));
     if (!bytes.has_value() || intent.start_ts() != start_ts.value()) {
       return absl::DataLossError(absl::StrCat("write intent of ", start_ts.value(), " is missing"));
     }
-    if (commit_ts.has_value()) {
-      GRAPHDB_RETURN_IF_ERROR(
-          PutClientWrite(key, *commit_ts, intent.tombstone(), intent.value(), intent.adds()));
-    }
+    writes.push_back({key, intent.value(), intent.tombstone(), intent.adds()});
     batch_->Delete(std::move(intent_key));
   }
+  if (commit_ts.has_value())
+    GRAPHDB_RETURN_IF_ERROR(PutClientWrites(*commit_ts, std::move(writes)));
   for (const std::string& key : keys.read_keys()) batch_->Delete(ReadIntentKey(key, start_ts));
   for (const std::string& key : keys.range_keys()) batch_->Delete(key);
   return absl::OkStatus();

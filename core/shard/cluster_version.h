@@ -75,6 +75,8 @@ struct Features {
   bool backup_claims = version >= 11;  // a backup target has one writer (rule B12)
   bool repair_records = version >= 11;  // a finding of damage outlives automatic repair (rule D3)
   bool import_ids = version >= 11;      // the allocator skips the ids of CSV imports
+  // Writes that change nothing store no version (rule T12), and the journal validates edges.
+  bool bulk_writes = version >= 11;
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

@@ -16,6 +16,7 @@
 #include "core/env/watched_iterator.h"
 #include "core/shard/applier.h"
 #include "core/shard/import_target.h"
+#include "core/shard/index/elements.h"
 #include "core/shard/index/written_values.h"
 #include "core/shard/intents.h"
 #include "core/shard/live_side.h"
@@ -121,8 +122,10 @@ class EntryCheck {
     for (const auto& [tag, count] : puts_) sum += absl::c_linear_search(tags, tag) ? count : 0;
     return sum;
   }
+  // With the rewrites that have taken the place of versions.
   int versions() const {
-    return PutsOf({Tag::kNode, Tag::kEdge, Tag::kRelationship, Tag::kUniqueKey});
+    return PutsOf({Tag::kNode, Tag::kEdge, Tag::kRelationship, Tag::kUniqueKey}) +
+           static_cast<int>(rewritten_.size());
   }
   bool raises_floor() const { return after_.start_ts_floor() > before_.start_ts_floor(); }
   bool ListsFilters(const std::string* list) const;
@@ -153,6 +156,7 @@ class EntryCheck {
   std::vector<v1::ShardHold> holds_;
   std::map<std::string, uint64_t> queued_;  // keys with new items of garbage, and when they are due
   std::set<std::pair<Tag, uint64_t>> journaled_;
+  std::set<std::pair<Tag, uint64_t>> rewritten_;  // the ids of elements
   bool logs_retry_ = false;
 };
 
@@ -167,6 +171,8 @@ void EntryCheck::Run() {
     const auto commit = After<v1::JournalRecord>(key);
     for (const uint64_t id : commit.nodes()) journaled_.emplace(Tag::kNode, id);
     for (const uint64_t id : commit.edge_nodes()) journaled_.emplace(Tag::kEdge, id);
+    for (const uint64_t id : commit.rewritten_nodes()) rewritten_.emplace(Tag::kNode, id);
+    for (const uint64_t id : commit.rewritten_relationships()) rewritten_.emplace(Tag::kEdge, id);
   }
   GRAPHDB_CHECK(command_.epoch() == before_.epoch() || command_.has_adopt() || puts_.empty());
   if (result_.stale_epoch) return;
@@ -372,6 +378,13 @@ void EntryCheck::CheckCommit(const v1::OneShardCommit& commit) const {
 void EntryCheck::CheckVersion(const std::string& key, Timestamp ts,
                               const v1::WriteIntentRecord& write) const {
   const KeyEffect& version = At(storage::VersionedKey(key, ts));
+  if (storage::IsElementKey(key) &&
+      rewritten_.contains({storage::TagOfKey(key), IdAt(key).value()})) {
+    GRAPHDB_CHECK(!version.put() && !write.tombstone() && !write.adds());
+    GRAPHDB_CHECK_GE(after_.last_rewrite(), ts.value());
+    GRAPHDB_CHECK(!before_.changes().logging() && !HasStream(before_));
+    return;
+  }
   GRAPHDB_CHECK(version.put() &&
                 version.last->value == (write.tombstone() ? std::string(1, '\0')
                                                           : storage::VersionValue(write.value())))

@@ -32,6 +32,7 @@ absl::StatusOr<ShardStateView> LoadShardState(ShardId shard, const env::KvReader
   view.serves_from = Timestamp(record->live().serves_from());
   view.serves_to = Timestamp(record->live().serves_to());
   view.highest_copied = Timestamp(record->live().highest());
+  view.last_rewrite = Timestamp(record->last_rewrite());
   view.schema_revision = record->indexes().schema_revision();
   view.needs_build_step = NeedsBuildStep(*record);
   view.journal_begun = record->indexes().journal_from() != 0;

@@ -121,6 +121,7 @@ struct ShardStateView {
   Timestamp serves_from;  // as in LiveShard
   Timestamp serves_to;
   Timestamp highest_copied;
+  Timestamp last_rewrite;
   uint64_t schema_revision = 0;
   bool needs_build_step = false;
   bool journal_begun = false;

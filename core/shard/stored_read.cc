@@ -77,7 +77,6 @@ void SetEntry(const storage::VersionView& version, v1::ReadEntry* entry) {
 absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& read, Timestamp ts,
                                const ReadOptions& options, v1::ReadResponse* out) {
   storage::NodeReader nodes(reader, options.nodes);
-  storage::NodeReader others(reader, nullptr);
   const storage::Versioned blank{ts, false, {}};
   size_t bytes = 0;
   if (read.packed_found && read.keys.size() > 1) {
@@ -85,10 +84,8 @@ absl::StatusOr<size_t> AddKeys(const env::KvReader& reader, const StoredRead& re
   }
   for (const std::string& key : read.keys) {
     if (bytes >= options.bytes_max || (options.shortest && out->keys_read() > 0)) break;
-    const bool is_node = storage::TagOfKey(key) == storage::Tag::kNode;
     const Timestamp at = storage::IsUniqueKey(key) ? read.unique_keys_ts.value_or(ts) : ts;
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* version,
-                             (is_node ? nodes : others).At(key, at));
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* version, nodes.At(key, at));
     if (IsVoid(read, key)) version = &blank;
     GRAPHDB_CHECK_SIM(version->ts <= at || version == &blank);
     out->set_keys_read(out->keys_read() + 1);
@@ -202,12 +199,11 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
   return out;
 }
 
-absl::StatusOr<std::vector<std::string>> LocalHolders(const env::KvReader& reader,
+absl::StatusOr<std::vector<std::string>> LocalHolders(storage::NodeReader keys,
                                                       const storage::SlotSet& slots,
                                                       const StoredRead& read, Timestamp ts) {
   std::vector<std::string> holders;
   if (read.keys.size() > kKeysWithHoldersMax()) return holders;
-  storage::NodeReader keys(reader, nullptr);
   for (const std::string& key : read.keys) {
     if (!storage::IsUniqueKey(key) || IsVoid(read, key)) continue;
     GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const version, keys.At(key, ts));

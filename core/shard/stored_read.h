@@ -62,7 +62,7 @@ absl::StatusOr<v1::ReadResponse> ReadStored(const env::KvReader& reader, const S
 
 // The keys of the nodes in `slots` that the unique keys of a small read name at `ts`. Reading them
 // along with it saves the gateway a round trip.
-absl::StatusOr<std::vector<std::string>> LocalHolders(const env::KvReader& reader,
+absl::StatusOr<std::vector<std::string>> LocalHolders(storage::NodeReader keys,
                                                       const storage::SlotSet& slots,
                                                       const StoredRead& read, Timestamp ts);
 

@@ -211,7 +211,7 @@ TEST_F(UniqueKeysTest, AReadOfAKeyWaitsForAWriterOfItsHolder) {
   const ShardStateView state = m_.State();
   StoredRead read;
   read.keys.push_back(KeyOfNumber(1));
-  read.holders = LocalHolders(m_.engine(), state.slots, read, Timestamp(20)).value();
+  read.holders = LocalHolders({m_.engine(), nullptr}, state.slots, read, Timestamp(20)).value();
   const v1::PreparedSummary prepared = state.prepared.value_or(v1::PreparedSummary());
   const IntentFinder intents(m_.engine(), kShard, state.slots, &prepared);
   EXPECT_TRUE(HoldsAndIsGuarded("rule-X7.holder-waits", [&] {

@@ -67,6 +67,9 @@ bool OverwritesKey(const v1::TxnWrite* write) {
   return !write->create() && storage::IsUniqueKey(write->key());
 }
 
+bool Creates(const std::string&) { return false; }
+bool Creates(const v1::TxnWrite* write) { return write->create(); }
+
 // Fills `live` and returns null, or returns the first key with a version above `ts`.
 template <typename Item>
 absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
@@ -74,20 +77,19 @@ absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
                                               const LookUpOptions& options,
                                               std::vector<bool>* live) {
   storage::NodeReader nodes(reader, options.nodes);
-  storage::NodeReader others(reader, nullptr);
   // Any one written key is enough to refuse a late copy of a part that has been committed.
   const bool needs_an_edge =
       std::all_of(items.begin(), items.end(), [](const Item& item) { return IsNewEdge(item); }) &&
       !GRAPHDB_MUTANT("rule-T1.late-copy-of-edges");
   for (const Item& item : items) {
+    const std::string& key = KeyOf(item);
     if ((options.skips_new_edges && IsNewEdge(item) && !(needs_an_edge && live->empty())) ||
-        (options.keys_unchanged && OverwritesKey(item))) {
+        (options.keys_unchanged && OverwritesKey(item)) ||
+        (options.edges != nullptr && !Creates(item) && !options.edges->MayInclude(key))) {
       live->push_back(false);
       continue;
     }
-    const std::string& key = KeyOf(item);
-    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const newest,
-                             (TagOfKey(key) == Tag::kNode ? nodes : others).At(key, kMaxTimestamp));
+    GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const newest, nodes.At(key, kMaxTimestamp));
     if (newest->ts > ts) return &key;
     live->push_back(!newest->tombstone);
   }
@@ -220,6 +222,13 @@ Touched::Writes::const_iterator Touched::FirstWriteFrom(absl::string_view key) c
 const v1::TxnWrite* Touched::WriteOf(absl::string_view key) const {
   const auto found = FirstWriteFrom(key);
   return found != writes.end() && (*found)->key() == key ? *found : nullptr;
+}
+
+size_t Touched::StoredEdges() const {
+  const auto is_edge = [](const auto& item) { return IsEdgeKey(KeyOf(item)) && !Creates(item); };
+  const auto is_of_edges = [](const KeyRange& range) { return IsEdgeKey(range.begin); };
+  return static_cast<size_t>(absl::c_count_if(reads, is_edge) + absl::c_count_if(writes, is_edge) +
+                             absl::c_count_if(ranges, is_of_edges));
 }
 
 absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
+#include "core/shard/index/edge_changes.h"
 #include "core/storage/keys.h"
 #include "core/storage/node_cache.h"
 #include "core/storage/slots.h"
@@ -36,6 +37,8 @@ struct Touched {
   // The first write at or after `key`.
   Writes::const_iterator FirstWriteFrom(absl::string_view key) const;
   const v1::TxnWrite* WriteOf(absl::string_view key) const;  // null: there is none
+  // How many of the keys and ranges are of edges, not counting those that are created.
+  size_t StoredEdges() const;
 };
 
 // kInvalidArgument where a key is not a logical key, a range is not one of
@@ -63,6 +66,8 @@ struct LookUpOptions {
   bool skips_new_edges = false;
   // No unique key has a version above the start, so only those that are created are looked up.
   bool keys_unchanged = false;
+  // Likewise for the edges that it rules out. May be null.
+  const EdgeChanges* edges = nullptr;
 };
 absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp start_ts,
                                        const Touched& touched, const LookUpOptions& options = {});

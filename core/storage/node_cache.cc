@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
@@ -18,8 +19,11 @@ namespace graphdb::storage {
 namespace {
 
 constexpr Threshold kPartitionBytes{"node-partition-bytes", 1u << 20};
-constexpr size_t kEntryBytes = 128;  // the slot in a table that is half empty, and the allocation
-constexpr size_t kNodeKeyBytes = kKeyHeadBytes + 2 + 8;
+constexpr size_t kEntryBytes = 160;  // the slot in a table that is half empty, and the allocation
+constexpr size_t kLentBytesPerKey = 512;
+constexpr size_t kSlotPrefixBytes = kKeyHeadBytes + sizeof(uint16_t);
+constexpr size_t kNodeKeyBytes = kSlotPrefixBytes + sizeof(uint64_t);
+constexpr size_t kUniqueKeyBytes = kSlotPrefixBytes + 3 * sizeof(uint64_t);
 
 size_t PartitionsFor(size_t bytes) {
   return std::clamp<size_t>(bytes / kPartitionBytes(), 1, kSlotCount);
@@ -27,9 +31,9 @@ size_t PartitionsFor(size_t bytes) {
 
 size_t BytesOf(const Versioned& version) { return kEntryBytes + version.value.size(); }
 
-bool TouchesNodes(absl::string_view begin, absl::string_view end) {
-  const KeyRange nodes = NodeRange({Slot(0), Slot(kSlotCount - 1)});
-  return begin < nodes.end && end > nodes.begin;
+bool Touches(Tag tag, absl::string_view begin, absl::string_view end) {
+  const KeyRange all = LogicalRange(tag, {Slot(0), Slot(kSlotCount - 1)});
+  return begin < all.end && end > all.begin;
 }
 
 }  // namespace
@@ -41,37 +45,57 @@ ElementId NodeOfKey(absl::string_view node_key) {
 NodeCache::NodeCache(size_t bytes_max)
     : NodeCache(PartitionsFor(bytes_max), bytes_max / PartitionsFor(bytes_max) / 2) {}
 
-size_t NodeCache::PartitionOf(ElementId id) const {
-  return SlotOf(id).value() * partitions_.size() / kSlotCount;
+bool NodeCache::Keeps(absl::string_view key) {
+  return (key.size() == kNodeKeyBytes && TagOfKey(key) == Tag::kNode) ||
+         (key.size() == kUniqueKeyBytes && IsUniqueKey(key));
 }
 
-const Versioned* NodeCache::Find(ElementId id) {
-  Partition& partition = partitions_[PartitionOf(id)];
-  if (const Versioned* found = partition.recent.Find(id)) return found;
-  Versioned* const old = partition.older.Find(id);
+NodeCache::Key NodeCache::KeyOf(absl::string_view key) {
+  GRAPHDB_CHECK_SIM(Keeps(key)) << DescribeKey(key);
+  Key out;
+  out.slot = static_cast<uint16_t>(SlotOfKey(key).value() % kSlotCount);
+  out.unique = key.size() == kUniqueKeyBytes;
+  for (size_t i = 0; i < (out.unique ? out.words.size() : 1); ++i) {
+    out.words[i] = LoadBig64(key.data() + kSlotPrefixBytes + i * sizeof(uint64_t));
+  }
+  return out;
+}
+
+const Versioned* NodeCache::Find(const Key& key) {
+  Partition& partition = partitions_[PartitionOf(key)];
+  if (const Versioned* found = partition.recent.Find(key)) return found;
+  Versioned* const old = partition.older.Find(key);
   if (old == nullptr) return nullptr;
   Versioned version = std::move(*old);
-  partition.older.Erase(id);
+  partition.older.Erase(key);
   partition.older_bytes -= BytesOf(version);
-  return Add(partition, id, std::move(version));
+  return Add(partition, key, std::move(version));
 }
 
-const Versioned* NodeCache::Peek(ElementId id) const {
-  const Partition& partition = partitions_[PartitionOf(id)];
-  const Versioned* const recent = partition.recent.Find(id);
-  return recent != nullptr ? recent : partition.older.Find(id);
+const Versioned* NodeCache::Peek(absl::string_view key) const {
+  const Key parsed = KeyOf(key);
+  const Partition& partition = partitions_[PartitionOf(parsed)];
+  const Versioned* const recent = partition.recent.Find(parsed);
+  return recent != nullptr ? recent : partition.older.Find(parsed);
 }
 
 // The loop with the lookups is short, so that the processor waits for several of them at once.
-size_t NodeCache::Prefetch(const std::vector<ElementId>& ids) const {
-  std::vector<const Partition*> partitions(ids.size());
-  for (size_t i = 0; i < ids.size(); ++i) partitions[i] = &partitions_[PartitionOf(ids[i])];
-  std::vector<const Versioned*> found(ids.size());
-  for (size_t i = 0; i < ids.size(); ++i) found[i] = partitions[i]->recent.Find(ids[i]);
+size_t NodeCache::Prefetch(const std::vector<std::string>& keys) const {
+  std::vector<std::pair<Key, const Partition*>> places;
+  places.reserve(keys.size());
+  for (const std::string& key : keys) {
+    if (!Keeps(key)) continue;
+    const Key parsed = KeyOf(key);
+    places.emplace_back(parsed, &partitions_[PartitionOf(parsed)]);
+  }
+  std::vector<const Versioned*> found(places.size());
+  for (size_t i = 0; i < places.size(); ++i) {
+    found[i] = places[i].second->recent.Find(places[i].first);
+  }
   size_t cached = 0;
-  for (size_t i = 0; i < ids.size(); ++i) {
+  for (size_t i = 0; i < places.size(); ++i) {
     const Versioned* const version =
-        found[i] != nullptr ? found[i] : partitions[i]->older.Find(ids[i]);
+        found[i] != nullptr ? found[i] : places[i].second->older.Find(places[i].first);
     if (version == nullptr) continue;
     __builtin_prefetch(version->value.data());
     __builtin_prefetch(version->value.data() + version->value.size() / 2);
@@ -81,7 +105,7 @@ size_t NodeCache::Prefetch(const std::vector<ElementId>& ids) const {
   return cached;
 }
 
-const Versioned* NodeCache::Add(Partition& partition, ElementId id, Versioned newest) {
+const Versioned* NodeCache::Add(Partition& partition, const Key& key, Versioned newest) {
   const size_t bytes = BytesOf(newest);
   if (bytes > generation_bytes_) return nullptr;
   if (partition.recent_bytes + bytes > generation_bytes_) {
@@ -90,51 +114,55 @@ const Versioned* NodeCache::Add(Partition& partition, ElementId id, Versioned ne
     partition.older_bytes = std::exchange(partition.recent_bytes, 0);
   }
   partition.recent_bytes += bytes;
-  return &(partition.recent[id] = std::move(newest));
+  return &(partition.recent[key] = std::move(newest));
 }
 
-void NodeCache::Erase(Partition& partition, ElementId id) {
-  if (const Versioned* found = partition.recent.Find(id)) {
+void NodeCache::Erase(Partition& partition, const Key& key) {
+  if (const Versioned* found = partition.recent.Find(key)) {
     partition.recent_bytes -= BytesOf(*found);
-    partition.recent.Erase(id);
-  } else if (const Versioned* old = partition.older.Find(id)) {
+    partition.recent.Erase(key);
+  } else if (const Versioned* old = partition.older.Find(key)) {
     partition.older_bytes -= BytesOf(*old);
-    partition.older.Erase(id);
+    partition.older.Erase(key);
   }
 }
 
-void NodeCache::Insert(ElementId id, Versioned newest) {
-  Partition& partition = partitions_[PartitionOf(id)];
-  Erase(partition, id);
-  if (Add(partition, id, std::move(newest)) != nullptr && lent_) inserted_.push_back(id);
+void NodeCache::Insert(const Key& key, Versioned newest) {
+  Partition& partition = partitions_[PartitionOf(key)];
+  Erase(partition, key);
+  if (Add(partition, key, std::move(newest)) != nullptr && lent_) inserted_.push_back(key);
 }
 
-// A node that is not cached stays so, because a copied version need not be the newest.
+// A key that is not cached stays so, because a copied version need not be the newest.
 void NodeCache::OnVersion(const env::KvBatch::Op& op) {
-  absl::string_view key;
+  absl::string_view logical;
   Timestamp ts;
-  if (!SplitVersionedKey(op.key, &key, &ts) || key.size() != kNodeKeyBytes) return;
-  const ElementId id = NodeOfKey(key);
-  Partition& partition = partitions_[PartitionOf(id)];
+  if (!SplitVersionedKey(op.key, &logical, &ts) || !Keeps(logical)) return;
+  const Key key = KeyOf(logical);
+  Partition& partition = partitions_[PartitionOf(key)];
   partition.last_change = ++changes_;
-  const Versioned* const cached = Find(id);
+  const Versioned* const cached = Find(key);
   if (cached == nullptr || ts < cached->ts) return;
   if (op.kind == env::KvBatch::Kind::kDelete) {
-    if (!GRAPHDB_MUTANT("storage.removed-node-is-cached")) Erase(partition, id);
+    if (!GRAPHDB_MUTANT("storage.removed-node-is-cached")) Erase(partition, key);
     return;
   }
-  if (GRAPHDB_MUTANT("storage.stale-node")) return;
+  if (key.unique ? GRAPHDB_MUTANT("storage.stale-unique-key")
+                 : GRAPHDB_MUTANT("storage.stale-node")) {
+    return;
+  }
   const absl::StatusOr<bool> tombstone = IsTombstone(op.key, op.value);
-  if (!tombstone.ok()) return Erase(partition, id);
-  Insert(id, {ts, *tombstone, op.value.substr(1)});
+  if (!tombstone.ok()) return Erase(partition, key);
+  Insert(key, {ts, *tombstone, op.value.substr(1)});
 }
 
 void NodeCache::OnBatch(const env::KvBatch& batch) {
   for (const env::KvBatch::Op& op : batch.ops()) {
-    if (op.kind == env::KvBatch::Kind::kDeleteRange) {
-      if (TouchesNodes(op.key, op.value)) Clear();
-    } else if (op.key.size() > kKeyHeadBytes && TagOfKey(op.key) == Tag::kNode) {
+    if (op.kind != env::KvBatch::Kind::kDeleteRange) {
       OnVersion(op);
+    } else if (Touches(Tag::kNode, op.key, op.value) ||
+               Touches(Tag::kUniqueKey, op.key, op.value)) {
+      Clear();
     }
   }
 }
@@ -147,20 +175,30 @@ void NodeCache::Clear() {
   }
 }
 
-std::unique_ptr<NodeCache> NodeCache::Lend() const {
-  std::unique_ptr<NodeCache> lent(new NodeCache(1, generation_bytes_));
+// The copies are bounded by the size of the loan, so that large records do not hold up the loop.
+std::unique_ptr<NodeCache> NodeCache::Lend(const std::vector<std::string>& keys) {
+  const size_t bytes = std::clamp(keys.size() * kLentBytesPerKey, generation_bytes_,
+                                  generation_bytes_ * partitions_.size());
+  std::unique_ptr<NodeCache> lent(new NodeCache(1, bytes));
+  Partition& copies = lent->partitions_.front();
+  for (const std::string& key : keys) {
+    const Versioned* const version = Keeps(key) ? Find(key) : nullptr;
+    if (version == nullptr) continue;
+    if (copies.recent_bytes + BytesOf(*version) > bytes) break;
+    lent->Insert(key, *version);
+  }
   lent->changes_ = changes_;
   lent->lent_ = true;
   return lent;
 }
 
 void NodeCache::TakeBack(NodeCache& lent) {
-  for (const ElementId id : lent.inserted_) {
-    if (partitions_[PartitionOf(id)].last_change > lent.changes_ &&
+  for (const Key& key : lent.inserted_) {
+    if (partitions_[PartitionOf(key)].last_change > lent.changes_ &&
         !GRAPHDB_MUTANT("storage.lent-node-is-current")) {
       GRAPHDB_COVER("storage.lent_node_outdated");
-    } else if (const Versioned* const version = lent.Find(id)) {
-      Insert(id, *version);
+    } else if (const Versioned* const version = lent.Find(key)) {
+      Insert(key, *version);
     }
   }
 }
@@ -173,23 +211,23 @@ size_t NodeCache::bytes() const {
   return sum;
 }
 
-absl::Status NodeReader::Load(absl::string_view node_key, Timestamp ts) {
-  GRAPHDB_ASSIGN_OR_RETURN(std::optional<Versioned> version, ReadAt(reader_, node_key, ts));
+absl::Status NodeReader::Load(absl::string_view key, Timestamp ts) {
+  GRAPHDB_ASSIGN_OR_RETURN(std::optional<Versioned> version, ReadAt(reader_, key, ts));
   loaded_ = std::move(version).value_or(Versioned{Timestamp(), true, {}});
   return absl::OkStatus();
 }
 
-absl::StatusOr<const Versioned*> NodeReader::At(absl::string_view node_key, Timestamp ts) {
-  if (cache_ != nullptr) {
-    const Versioned* newest = cache_->Find(NodeOfKey(node_key));
+absl::StatusOr<const Versioned*> NodeReader::At(absl::string_view key, Timestamp ts) {
+  if (cache_ != nullptr && NodeCache::Keeps(key)) {
+    const Versioned* newest = cache_->Find(key);
     if (newest == nullptr) {
-      GRAPHDB_RETURN_IF_ERROR(Load(node_key, kMaxTimestamp));
-      cache_->Insert(NodeOfKey(node_key), loaded_);
+      GRAPHDB_RETURN_IF_ERROR(Load(key, kMaxTimestamp));
+      cache_->Insert(key, loaded_);
       newest = &loaded_;
     }
     if (newest->ts <= ts) return newest;
   }
-  GRAPHDB_RETURN_IF_ERROR(Load(node_key, ts));
+  GRAPHDB_RETURN_IF_ERROR(Load(key, ts));
   return &loaded_;
 }
 

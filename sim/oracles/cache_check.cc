@@ -60,13 +60,19 @@ bool HasRow(const shard::VectorPart& part, uint64_t id, Timestamp ts, const grap
 }  // namespace
 
 MaybeViolation CheckCachedNode(const env::KvReader& engine, const storage::NodeCache& cache,
-                               ElementId id) {
-  const storage::Versioned* const cached = cache.Peek(id);
+                               const std::string& key) {
+  const storage::Versioned* const cached = cache.Peek(key);
   if (cached == nullptr) return std::nullopt;
-  const storage::Versioned stored = storage::NewestVersion(engine, storage::NodeKey(id))
+  const storage::Versioned stored = storage::NewestVersion(engine, key)
                                         .value_or(*cached)
                                         .value_or(storage::Versioned{Timestamp(), true, {}});
   if (stored == *cached) return std::nullopt;
+  if (storage::IsUniqueKey(key)) {
+    return Mismatch("caches", storage::DescribeKey(key) + " in the node cache",
+                    absl::StrCat("the version at ", stored.ts.value()),
+                    absl::StrCat("the version at ", cached->ts.value()));
+  }
+  const ElementId id = storage::NodeOfKey(key);
   return Mismatch("caches", absl::StrCat("node ", id.value(), " in the node cache"),
                   VersionText(id, stored), VersionText(id, *cached), {.elements = {id.value()}});
 }
@@ -104,10 +110,15 @@ MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& p
 }
 
 MaybeViolation CheckCachedRecords(const env::KvReader& engine, const cluster::RecordCache& cache) {
-  for (const Tag tag : {Tag::kFilterIntent, Tag::kCount, Tag::kShardMeta, Tag::kTxnRecord}) {
+  for (const Tag tag : {Tag::kFilterIntent, Tag::kCount, Tag::kShardMeta, Tag::kTxnRecord,
+                        Tag::kNode, Tag::kRelationship}) {
     const storage::KeyRange all = storage::PrefixRange({'\0', '\0', static_cast<char>(tag)});
     for (const auto it = engine.Iterate(all.begin, all.end); it->Valid(); it->Next()) {
       if (!cache.Contradicts(it->key(), it->value())) continue;
+      if (tag == Tag::kNode || tag == Tag::kRelationship) {
+        return Mismatch("caches", storage::DescribeKey(it->key()) + " in the record cache",
+                        "an id that is in use", "an unused id");
+      }
       const std::optional<std::string> cached = cache.Get(it->key()).value_or(std::nullopt);
       return Mismatch("caches", KeyInWords(it->key()) + " in the record cache",
                       ValueInWords(it->key(), it->value()),

@@ -16,7 +16,7 @@
 namespace graphdb::sim {
 
 MaybeViolation CheckCachedNode(const env::KvReader& engine, const storage::NodeCache& cache,
-                               ElementId id);
+                               const std::string& key);  // of a node, or a unique key
 MaybeViolation CheckCachedList(const env::KvReader& engine, const std::string& prefix,
                                const storage::AdjacencyList& list);
 // Does not see a cached record that the engine has deleted.

@@ -97,7 +97,7 @@ class DerivedState::Impl {
     uint64_t released = 0;
     bool meta_changed = false;
     Duration next_check;
-    std::set<ElementId> written_nodes;  // since the last check
+    std::set<std::string> written_keys;  // of the node cache, since the last check
     std::set<ElementId> written_lists;
     bool replaced = false;  // a range of nodes has been deleted since the last check
     std::map<ShardId, Leader> leaders;
@@ -119,11 +119,11 @@ class DerivedState::Impl {
 
   World& world_;
   std::vector<Watched> nodes_;
-  std::map<ShardId, LogIndex> applied_;  // by any replica
-  std::set<ElementId> node_ids_;         // all that have been written
-  int64_t versions_ = 0;                 // likewise
-  int64_t span_credit_ = kFirstCredit;   // in spans and entries; each event adds one
-  int64_t credit_ = kFirstCredit;        // in events
+  std::map<ShardId, LogIndex> applied_;   // by any replica
+  std::set<std::string> cacheable_keys_;  // all that have been written
+  int64_t versions_ = 0;                  // likewise
+  int64_t span_credit_ = kFirstCredit;    // in spans and entries; each event adds one
+  int64_t credit_ = kFirstCredit;         // in events
   int64_t events_since_audit_ = 0;
   std::pair<const image::GraphImage*, int64_t> last_image_;  // with versions_ when it was checked
   ResultWatch results_;
@@ -171,16 +171,21 @@ void DerivedState::Impl::OnBatch(NodeId id, ShardId group, LogIndex index,
   watched.meta_changed |= group == kMetaGroup;
   for (const env::KvBatch::Op& op : batch.ops()) {
     const storage::Tag tag = storage::TagOfKey(op.key);
-    if (tag != storage::Tag::kNode && tag != storage::Tag::kEdge) continue;
+    const bool is_element = tag == storage::Tag::kNode || tag == storage::Tag::kEdge;
+    if (!is_element && tag != storage::Tag::kUniqueKey) continue;
     if (op.kind == env::KvBatch::Kind::kDeleteRange) {
       watched.replaced = true;
       continue;
     }
-    const ElementId element = storage::NodeOfKey(op.key);  // an edge's key begins like a node's
-    (tag == storage::Tag::kNode ? watched.written_nodes : watched.written_lists).insert(element);
-    if (!is_first) continue;
-    ++versions_;
-    node_ids_.insert(element);
+    if (is_first && is_element) ++versions_;
+    if (tag == storage::Tag::kEdge) {
+      watched.written_lists.insert(storage::NodeOfKey(op.key));  // it begins like a node's key
+      continue;
+    }
+    const std::string key = op.key.substr(0, op.key.size() - sizeof(uint64_t));
+    if (!storage::NodeCache::Keeps(key)) continue;
+    watched.written_keys.insert(key);
+    if (is_first) cacheable_keys_.insert(key);
   }
 }
 
@@ -268,8 +273,8 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
   if (memory.installs_snapshot || world_.Corrupted(id)) return;
   all |= std::exchange(watched.replaced, false);
   const QuietEngine engine(world_, id);
-  for (const ElementId element : all ? node_ids_ : watched.written_nodes) {
-    Report(id, CheckCachedNode(*engine, memory.nodes, element));
+  for (const std::string& key : all ? cacheable_keys_ : watched.written_keys) {
+    Report(id, CheckCachedNode(*engine, memory.nodes, key));
   }
   if (all || !watched.written_lists.empty()) {
     memory.adjacency.ForEach([&](const std::string& prefix, const storage::AdjacencyList& list) {
@@ -282,7 +287,7 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
     Report(id, CheckDeadSpans(*engine, *memory.records.dead_spans(), world_.options().shards,
                               &span_credit_));
   }
-  watched.written_nodes.clear();
+  watched.written_keys.clear();
   watched.written_lists.clear();
   node.VisitGroups([&](const cluster::GroupView& view) {
     if (view.serving == nullptr || !view.serving->leading())

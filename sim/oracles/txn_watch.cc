@@ -9,8 +9,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
 #include "core/base/status_macros.h"
+#include "core/shard/index/elements.h"
 #include "core/shard/node_filter.h"
+#include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
@@ -48,6 +51,8 @@ class TxnWatch::Names {
 // All versions of an engine and those that were collected, by logical key.
 class TxnWatch::Versions {
  public:
+  explicit Versions(const std::set<Rewrite>& rewrites) : rewrites_(rewrites) {}
+
   absl::Status Read(const env::KvReader& engine, const CollectWatch::Versions& collected) {
     for (const auto& [key, value] : collected) GRAPHDB_RETURN_IF_ERROR(Add(key, value));
     for (const storage::Tag tag : kVersionedTags) {
@@ -64,13 +69,16 @@ class TxnWatch::Versions {
 
   bool Has(const std::string& key, Timestamp ts) const {
     const auto found = versions_.find(key);
-    return found != versions_.end() && found->second.count(ts) > 0;
+    return IsRewritten(key, ts) || (found != versions_.end() && found->second.count(ts) > 0);
   }
-  // The version that the write made is there, and is explained now.
+  // The version that the write made, or left in place, is there, and is explained now.
   bool Explain(const v1::TxnWrite& write, Timestamp ts) {
     if (!Has(write.key(), ts)) return false;
-    Version& there = versions_[write.key()][ts];
-    there.explained = true;
+    std::map<Timestamp, Version>& versions = versions_[write.key()];
+    const auto later = versions.upper_bound(ts);
+    if (later == versions.begin()) return false;
+    auto& [at, there] = *std::prev(later);
+    there.explained |= at == ts;
     env::KvBatch written;
     if (write.tombstone()) {
       storage::PutTombstone(&written, write.key(), ts);
@@ -78,6 +86,17 @@ class TxnWatch::Versions {
       storage::PutVersion(&written, write.key(), ts, write.value());
     }
     return there.bytes == written.ops().front().value;
+  }
+  // A rewrite of the key with a timestamp between the two.
+  std::optional<std::pair<std::string, Timestamp>> RewriteBetween(const std::string& key,
+                                                                  Timestamp after,
+                                                                  Timestamp before) const {
+    for (auto it = rewrites_.lower_bound({after.Next(), storage::Tag{}, 0});
+         it != rewrites_.end() && std::get<Timestamp>(*it) < before; ++it) {
+      const Timestamp ts = std::get<Timestamp>(*it);
+      if (IsRewritten(key, ts)) return std::make_pair(key, ts);
+    }
+    return std::nullopt;
   }
   // A version of a key of [begin, end) with a timestamp between the two.
   std::optional<std::pair<std::string, Timestamp>> Between(const std::string& begin,
@@ -153,6 +172,10 @@ class TxnWatch::Versions {
     std::string bytes;       // as the engine had them
     bool explained = false;  // a transaction wrote it
   };
+  bool IsRewritten(const std::string& key, Timestamp ts) const {
+    return storage::IsElementKey(key) &&
+           rewrites_.contains({ts, storage::TagOfKey(key), shard::IdAt(key).value()});
+  }
   static bool SeenAt(const std::string& key, const std::map<Timestamp, Version>& versions,
                      Timestamp at) {
     const auto after = versions.upper_bound(at);
@@ -170,6 +193,7 @@ class TxnWatch::Versions {
     return absl::OkStatus();
   }
 
+  const std::set<Rewrite>& rewrites_;
   std::map<std::string, std::map<Timestamp, Version>> versions_;
 };
 
@@ -193,6 +217,20 @@ void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batc
     return op.kind == env::KvBatch::Kind::kPut && op.key.size() >= storage::kKeyHeadBytes &&
            absl::c_linear_search(kVersionedTags, storage::TagOfKey(op.key));
   });
+  const storage::KeyRange journal = storage::ShardKeyRange(storage::Tag::kJournal, group);
+  for (const env::KvBatch::Op& op : batch.ops()) {
+    if (op.kind != env::KvBatch::Kind::kPut || !journal.Contains(op.key)) continue;
+    const auto record = shard::DecodeRecord<v1::JournalRecord>("journal record", op.value);
+    if (!record.ok()) continue;
+    const Timestamp ts(LoadBig64(op.key.data() + journal.begin.size()));
+    for (const uint64_t id : record->rewritten_nodes()) {
+      rewrites_.emplace(ts, storage::Tag::kNode, id);
+    }
+    for (const uint64_t id : record->rewritten_relationships()) {
+      rewrites_.emplace(ts, storage::Tag::kEdge, id);
+    }
+    stored_versions_[{group, index}] = true;
+  }
 }
 
 bool TxnWatch::WasRefused(const Txn& txn, Timestamp commit) const {
@@ -319,7 +357,10 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
     return describe(versions.Between(begin, end, start, commit));
   };
   // No logical key is a prefix of another.
-  const auto key_changed = [&](const std::string& key) { return changed(key, key + '\0'); };
+  const auto key_changed = [&](const std::string& key) {
+    const std::string wrong = changed(key, key + '\0');
+    return wrong.empty() ? describe(versions.RewriteBetween(key, start, commit)) : wrong;
+  };
   std::string wrong;
   for (const auto& [shard, part] : txn.parts) {
     for (const v1::TxnWrite& write : part->writes()) {
@@ -345,7 +386,7 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
 MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::Versions& collected,
                                const std::vector<WriteOutcome>& writes,
                                const std::vector<GraphCount>& counts, bool holds_copies) const {
-  Versions versions;
+  Versions versions(rewrites_);
   const absl::Status read = versions.Read(engine, collected);
   if (!read.ok()) return Violation{"transactions", std::string(read.message())};
   const Names names(writes);

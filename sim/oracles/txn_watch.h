@@ -2,7 +2,8 @@
 // the versions that are there at the end.
 //
 //   - All writes of a transaction are there, with their values, at its commit timestamp,
-//     or none is.
+//     or none is. A write that the journal lists as a rewrite has no version, and must have the
+//     value of the version before it (rule T12).
 //   - What one shard commits alone is settled by the first copy in its log: where that was
 //     refused, no later copy takes effect.
 //   - Of a request at most one transaction took effect, whenever its retries came (rule T7).
@@ -27,10 +28,12 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "core/env/kv_engine.h"
+#include "core/storage/keys.h"
 #include "proto/shard.pb.h"
 #include "sim/check/client_reports.h"
 #include "sim/check/history.h"
@@ -67,6 +70,7 @@ class TxnWatch {
     std::multimap<Timestamp, Entry> alone;  // the entries that commit it on one shard
     bool resolved = false;                  // as committed
   };
+  using Rewrite = std::tuple<Timestamp, storage::Tag, uint64_t>;  // with the element's id
   class Versions;
   class Names;
 
@@ -89,6 +93,7 @@ class TxnWatch {
   NodeKnobs limits_;
   std::map<Entry, bool> stored_versions_;  // of the entries that were applied
   std::map<Timestamp, Txn> txns_;          // by start
+  std::set<Rewrite> rewrites_;
 };
 
 }  // namespace graphdb::sim

@@ -179,6 +179,8 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"small-schema-indexes", 1, 2},
     {"recent-definitions", 1, 4},
     {"bolt-copied-bytes", 1, 256},
+    {"journal-edge-lookups", 1, 2},
+    {"rewrites-min", 1, 1},
 };
 
 }  // namespace graphdb::sim

@@ -32,8 +32,7 @@ class CommitSummary {
       : indexes_(indexes),
         state_(indexes.state()),
         lists_values_(context.journals_values && (state_.by_label() || state_.indexes_size() > 1)),
-        nodes_(context.reader, context.nodes),
-        edges_(context.reader, nullptr) {
+        stored_(context.reader, context.nodes) {
     const auto is_of_node_values = [](const v1::ShardIndex& index) {
       return index.entries() == v1::ShardIndex::VALUES && !index.relationships();
     };
@@ -68,7 +67,7 @@ class CommitSummary {
     CountMap* const deltas = covered ? &covered_ : &uncovered_;
     if (!is_addition) {
       GRAPHDB_ASSIGN_OR_RETURN(const storage::Versioned* const before,
-                               (is_node ? nodes_ : edges_).At(key, kMaxTimestamp));
+                               stored_.At(key, kMaxTimestamp));
       if (!before->tombstone) GRAPHDB_RETURN_IF_ERROR(AddImage(key, before->value, -1, deltas));
     }
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, version.value));
@@ -108,8 +107,7 @@ class CommitSummary {
   LoadedIndexes& indexes_;
   const v1::IndexState& state_;
   const bool lists_values_;
-  storage::NodeReader nodes_;
-  storage::NodeReader edges_;
+  storage::NodeReader stored_;
   v1::JournalRecord record_;
   CountMap covered_;  // deltas of keys that the stored counts include
   CountMap uncovered_;

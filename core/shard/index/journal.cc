@@ -145,10 +145,12 @@ absl::StatusOr<Timestamp> TrimJournal(const env::KvReader& reader, ShardId shard
   return span.second.Next();
 }
 
-absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>& ranges) const {
+absl::StatusOr<bool> ChangeFinder::InRanges(const std::vector<storage::KeyRange>& ranges,
+                                            const EdgeChanges& edges) const {
   const bool covered = JournalCovers(state_.indexes(), start_ts_);
   std::vector<graph::IndexRange> long_ranges;
   for (const storage::KeyRange& range : ranges) {
+    if (!edges.MayInclude(range)) continue;
     if (!covered || storage::TagOfKey(range.begin) == Tag::kRelationship) {
       GRAPHDB_ASSIGN_OR_RETURN(const bool changed,
                                storage::AnyVersionAfter(reader_, range, start_ts_));

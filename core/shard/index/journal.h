@@ -17,6 +17,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
+#include "core/shard/index/edge_changes.h"
 #include "core/shard/node_filter.h"
 #include "core/storage/keys.h"
 #include "proto/records.pb.h"
@@ -68,7 +69,8 @@ class ChangeFinder {
         start_ts_(start_ts),
         range_entries_(range_entries) {}
 
-  absl::StatusOr<bool> InRanges(const std::vector<storage::KeyRange>& ranges) const;
+  absl::StatusOr<bool> InRanges(const std::vector<storage::KeyRange>& ranges,
+                                const EdgeChanges& edges = {}) const;
   absl::StatusOr<Finding> InFilters(const NodeFilters& filters) const;
 
  private:

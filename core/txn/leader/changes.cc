@@ -4,6 +4,7 @@
 
 #include "core/shard/index/journal.h"
 #include "core/shard/records.h"
+#include "core/shard/rewrites.h"
 #include "core/shard/shard_pages.h"
 
 namespace graphdb::txn {
@@ -18,10 +19,12 @@ bool IsUnchanged(const LocalReplica& replica, Timestamp since, const shard::Touc
   const auto versions =
       shard::LookUpKeys(replica.engine(), since, touched, {.nodes = replica.options().nodes});
   if (!versions.ok() || versions->newer.has_value()) return false;
-  if (touched.ranges.empty() && filters.empty()) return true;
+  if (touched.ranges.empty() && filters.empty() && view.last_rewrite <= since) return true;
   const auto state = shard::GetRecord<v1::ShardStateRecord>(replica.engine(), "shard state",
                                                             shard::StateKey(shard));
   if (!state.ok() || !state->has_value()) return false;
+  const auto rewritten = shard::RewrittenAfter(replica.engine(), shard, **state, since, touched);
+  if (!rewritten.ok() || rewritten->has_value()) return false;
   const shard::ChangeFinder changes(replica.engine(), shard, **state, since,
                                     shard::ShardPages().range_entries);
   return !changes.InRanges(touched.ranges).value_or(true) &&

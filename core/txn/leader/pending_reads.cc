@@ -203,8 +203,9 @@ absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(Read& read) const
   }
   if (read.unchanged_since != Timestamp()) return blockers;
   if (!blockers.empty() || !std::exchange(read.names_holders, false)) return blockers;
-  GRAPHDB_ASSIGN_OR_RETURN(
-      read.holders, shard::LocalHolders(replica_.engine(), replica_.state().slots, read, read.ts));
+  GRAPHDB_ASSIGN_OR_RETURN(read.holders,
+                           shard::LocalHolders({replica_.engine(), replica_.options().nodes},
+                                               replica_.state().slots, read, read.ts));
   if (read.holders.empty()) return blockers;
   return shard::BlockersOf(replica_.Intents(), read, read.ts);
 }

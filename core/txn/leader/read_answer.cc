@@ -7,7 +7,6 @@
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/storage/dead_spans.h"
-#include "core/storage/element_keys.h"
 
 namespace graphdb::txn {
 namespace {
@@ -93,12 +92,7 @@ bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOp
   if (read.image.has_value() && read.image->part() != v1::ImageRead::CHANGES) return false;
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
-    std::vector<ElementId> ids;
-    ids.reserve(steps);
-    for (const std::string& key : read.keys) {
-      if (storage::TagOfKey(key) == storage::Tag::kNode) ids.push_back(storage::NodeOfKey(key));
-    }
-    const size_t cached = options.nodes->Prefetch(ids);
+    const size_t cached = options.nodes->Prefetch(read.keys);
     steps -= cached - cached / kEntriesPerStep;
   }
   size_t cached_bytes = 0;
@@ -190,7 +184,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
   const auto large = std::make_shared<LargeRead>(std::move(loan));
   large->snapshot = std::make_unique<SnapshotWithSpans>(replica);
   large->cache = replica.cache().Lend(read.ranges, ts);
-  if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend();
+  if (replica.options().nodes != nullptr) large->nodes = replica.options().nodes->Lend(read.keys);
   large->read = std::move(read);
   large->options = std::move(options);
   large->options.cache = large->cache.get();
