@@ -117,7 +117,7 @@ absl::StatusOr<v1::SearchResult> SearchAny(const SearchContext& context,
   if (search.has_constraint()) return SearchForConstraint(context, search);
   SearchAids unkept;
   SearchAids& aids = options.aids != nullptr ? *options.aids : unkept;
-  if (search.has_terms()) return SearchTerms(context, search, &aids.superseded);
+  if (search.has_terms()) return SearchTerms(context, search, &aids);
   if (!search.has_vectors()) return Search(context, search, aids.positions);
   absl::StatusOr<v1::SearchResult> result = SearchVectors(context, search, &aids.vectors);
   if (aids.files != nullptr) PageOutVectors(aids.vector_bytes_max, *aids.files, &aids.vectors);

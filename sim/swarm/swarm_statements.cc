@@ -62,7 +62,8 @@ void DrawTies(Random& rng, RunOptions* options) {
 }
 
 void DrawShardSearches(Random& rng, RunOptions* options) {
-  for (const char* const name : {"type-scan-nodes", "counted-posting-bytes"}) {
+  for (const char* const name :
+       {"type-scan-nodes", "counted-posting-bytes", "counted-cached-postings", "block-postings"}) {
     if (rng.Chance(2, 3)) options->knobs.thresholds[name] = 1;
   }
 }

@@ -1,7 +1,6 @@
 #include "core/graph/text/ranking.h"
 
 #include <algorithm>
-#include <cmath>
 #include <map>
 #include <string>
 #include <utility>
@@ -10,14 +9,11 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
+#include "core/graph/text/bm25.h"
 
 // NOLINTBEGIN(misc-no-recursion): the depth of a query is limited.
 namespace graphdb::text {
 namespace {
-
-// The usual parameters of BM25.
-constexpr double kSaturation = 1.2;
-constexpr double kLengthWeight = 0.75;
 
 using Hits = std::vector<Hit>;  // ascending by id
 
@@ -207,19 +203,6 @@ class Ranker {
     return hits;
   }
 
-  double Rarity(size_t field, size_t elements) const {
-    const auto with_term = static_cast<double>(elements);
-    const auto all = static_cast<double>(totals_[2 * field]);
-    return std::log(1 + (all - with_term + 0.5) / (with_term + 0.5));
-  }
-
-  double Saturated(size_t field, double frequency, uint64_t length) const {
-    const double mean =
-        static_cast<double>(totals_[2 * field + 1]) / static_cast<double>(totals_[2 * field]);
-    const double relative = static_cast<double>(length) / mean;
-    return frequency / (frequency + kSaturation * (1 - kLengthWeight + kLengthWeight * relative));
-  }
-
   void AddPhrase(const Clause& phrase, uint32_t field, Hits* hits) {
     std::vector<absl::Span<const Occurrences>> lists;
     double rarity = 0;
@@ -227,9 +210,10 @@ class Ranker {
       const auto list = lists_.find(TermKey(field, word.term));
       if (list == lists_.end()) return;
       lists.emplace_back(list->second.postings);
-      rarity += Rarity(field, list->second.elements);
+      rarity += Rarity(totals_, field, list->second.elements);
       steps_ += list->second.postings.size();
     }
+    const double mean_length = MeanLength(totals_, field);
     PhraseMatcher matcher(phrase);
     const absl::Span<const Occurrences> candidates = lists[0];
     for (const Occurrences& candidate : candidates) {
@@ -246,7 +230,7 @@ class Ranker {
       }
       const double frequency = matcher.Frequency(&steps_);
       if (frequency > 0)
-        hits->push_back({candidate.id, rarity * Saturated(field, frequency, length)});
+        hits->push_back({candidate.id, rarity * Saturated(frequency, length, mean_length)});
     }
   }
 
@@ -265,7 +249,8 @@ class Ranker {
       most = std::max(most, it->second.elements);
       steps_ += it->second.postings.size();
     }
-    const double rarity = Rarity(field, most);
+    const double rarity = Rarity(totals_, field, most);
+    const double mean_length = MeanLength(totals_, field);
     Hits found;
     std::vector<int64_t> positions;
     for (const auto& [list, weight] : terms) {
@@ -274,7 +259,7 @@ class Ranker {
         if (clause.kind == Clause::Kind::kConstant) continue;
         const uint64_t length = Decode(one.bytes, &positions);
         found.back().score =
-            weight * rarity * Saturated(field, static_cast<double>(positions.size()), length);
+            weight * rarity * Saturated(static_cast<double>(positions.size()), length, mean_length);
       }
     }
     SumById(&found);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/env/cache_files.h"
+#include "core/shard/index/cached_term.h"
 #include "core/shard/index/superseded.h"
 #include "core/shard/index/vector_search.h"
 
@@ -17,6 +18,7 @@ struct SearchAids {
   // These two may be null, and the search may replace them.
   VectorPartRef vectors;
   Superseded::Ref superseded;
+  std::optional<LentTerms> terms;  // the search may improve them
 
   size_t vector_bytes_max = 0;       // further vectors go to the files
   env::CacheFiles* files = nullptr;  // may be null

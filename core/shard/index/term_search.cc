@@ -1,16 +1,20 @@
 #include "core/shard/index/term_search.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/graph/schema_proto.h"
+#include "core/graph/schema_rules.h"
+#include "core/graph/text/max_score.h"
 #include "core/graph/text/ranking.h"
 #include "core/shard/applier.h"
 #include "core/shard/import_target.h"
@@ -24,6 +28,8 @@ namespace {
 constexpr Threshold kTermVisitsPerElement{"term-visits", 4};  // of SearchLimits::elements_max
 // A page that counts terms also has its postings up to this size.
 constexpr Threshold kCountedPostingBytes{"counted-posting-bytes", 64u << 10};
+// The same for cached terms, which the shard ranks at much less cost than the gateway.
+constexpr Threshold kCountedCachedPostings{"counted-cached-postings", 128};
 // Beyond these, the gateway has to rank, because only it can pause meanwhile.
 constexpr SearchLimits kRankingLimits{100'000, 32u << 20};
 constexpr uint64_t kShardRankingStepsMax = 10'000'000;
@@ -112,18 +118,41 @@ class PostingsPage {
     return true;
   }
 
-  text::Postings postings;
+  // Reads one term from the position `*at`, and sets that to where it has stopped, or clears it.
+  absl::StatusOr<std::vector<text::Frequency>> ReadFrequencies(const v1::ShardIndex& index,
+                                                               const std::string& term,
+                                                               std::string* at) {
+    const storage::KeyRange range{*at, storage::PrefixRange(term).end};
+    EntryWalker walker(context_, PropertyPrefix(context_.shard, index.number()), range.end);
+    VersionReader versions(context_.reader, TagOfElements(index.relationships()));
+    std::vector<text::Frequency> found;
+    const auto take = [&](const VisibleEntry& entry) -> absl::Status {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool live, IsLive(index, term, entry, versions));
+      if (!live) return absl::OkStatus();
+      GRAPHDB_ASSIGN_OR_RETURN(found.emplace_back(),
+                               text::Frequency::Of(IdAt(entry.position).value(), entry.value));
+      return absl::OkStatus();
+    };
+    const auto may_visit = [this] { return MayVisit(); };
+    GRAPHDB_ASSIGN_OR_RETURN(*at, walker.Walk(range.begin, range.end, may_visit, take));
+    return found;
+  }
 
- private:
+  void AddVisits(size_t visits) { visits_ += visits; }
   bool IsFull() const {
     return visits_ >= context_.limits.elements_max * kTermVisitsPerElement() ||
            postings.packed.size() >= context_.limits.bytes_max;
   }
+
+  text::Postings postings;
+
+ private:
   bool MayVisit() { return !IsFull() && ++visits_ > 0; }
 
   absl::StatusOr<bool> IsLive(const v1::ShardIndex& index, absl::string_view term,
                               const VisibleEntry& entry, VersionReader& versions) const {
     if (superseded_ != nullptr && !superseded_->MayHave(IdAt(entry.position).value())) return true;
+    if (GRAPHDB_MUTANT("rule-X9.live-postings")) return true;
     const std::string key = KeyAt(index.relationships(), entry.position.substr(term.size()));
     GRAPHDB_ASSIGN_OR_RETURN(const auto record, RecordOfEntry(context_, versions, entry, key));
     return record.has_value();
@@ -134,9 +163,7 @@ class PostingsPage {
                                        VersionReader& versions) {
     const auto take = [&](const VisibleEntry& entry) -> absl::Status {
       GRAPHDB_ASSIGN_OR_RETURN(const bool live, IsLive(index, term, entry, versions));
-      if (live || GRAPHDB_MUTANT("rule-X9.live-postings")) {
-        postings.Add({term, IdAt(entry.position).value(), entry.value});
-      }
+      if (live) postings.Add({term, IdAt(entry.position).value(), entry.value});
       return absl::OkStatus();
     };
     const auto may_visit = [this] { return MayVisit(); };
@@ -159,34 +186,56 @@ absl::StatusOr<text::TermSelector> SelectorOf(const v1::TermSearch& search) {
   return text::TermSelector::Of(patterns);
 }
 
-// The result is not ranked if that takes too many steps.
-v1::SearchResult BestMatches(const v1::TermSearch& search, const text::Postings& postings,
-                             const text::TermCounts& counts) {
+// Unset if it is malformed, which the gateway reports.
+std::optional<text::Query> QueryOf(const v1::TermSearch& search) {
   const v1::TermRanking& ranking = search.ranking();
   graph::IndexDefinition of_query = graph::FromProto(search.index());
   of_query.analyzer = ranking.analyzer();
   of_query.analyzer_version = ranking.analyzer_version();
+  if (!graph::ValidateDefinition(of_query).ok()) return std::nullopt;
+  absl::StatusOr<text::Query> query = text::ParseQuery(ranking.query(), of_query);
+  return query.ok() ? std::optional(*std::move(query)) : std::nullopt;
+}
+
+v1::SearchResult RankedResult(const std::vector<text::Hit>& hits) {
   v1::SearchResult result;
-  if (!graph::ValidateDefinition(of_query).ok()) return result;
-  const absl::StatusOr<text::Query> query = text::ParseQuery(ranking.query(), of_query);
-  if (!query.ok()) return result;
-  const auto hits = text::RankPart(*query, postings, counts, ranking.best(), kShardRankingStepsMax);
-  if (!hits.ok()) return result;
   result.set_ranked(true);
-  for (const text::Hit& hit : *hits) {
+  for (const text::Hit& hit : hits) {
     result.add_candidates(hit.id);
     result.add_bounds(hit.score);
   }
   return result;
 }
 
+// The result is not ranked if that takes too many steps.
+v1::SearchResult BestMatches(const v1::TermSearch& search, const text::Postings& postings,
+                             const text::TermCounts& counts) {
+  const std::optional<text::Query> query = QueryOf(search);
+  if (!query.has_value()) return {};
+  const auto hits =
+      text::RankPart(*query, postings, counts, search.ranking().best(), kShardRankingStepsMax);
+  return hits.ok() ? RankedResult(*hits) : v1::SearchResult();
+}
+
+text::TermCounts CountsOf(const v1::TermCounts& sent) {
+  text::TermCounts counts;
+  for (int i = 0; i < sent.keys_size(); ++i) counts[sent.keys(i)] = sent.elements(i);
+  return counts;
+}
+
+// Null unless it has every element that is replaced at the timestamp.
+absl::StatusOr<const Superseded*> ExtendSuperseded(const SearchContext& context, bool relationships,
+                                                   SearchAids* aids) {
+  Superseded::Ref& known = aids->superseded;
+  GRAPHDB_ASSIGN_OR_RETURN(known, Superseded::Extend(context, relationships, known));
+  return known != nullptr && known->complete() ? known.get() : nullptr;
+}
+
 absl::StatusOr<v1::SearchResult> RankSlots(SearchContext context, const v1::TermSearch& search,
                                            const v1::ShardIndex& index,
                                            const Superseded* superseded) {
   const v1::TermRanking& ranking = search.ranking();
-  text::TermCounts counts;
-  for (int i = 0; i < ranking.counts().keys_size(); ++i)
-    counts[ranking.counts().keys(i)] = ranking.counts().elements(i);
+  const text::TermCounts counts = CountsOf(ranking.counts());
   context.limits = kRankingLimits;
   PostingsPage page(context, {}, "", superseded);
   GRAPHDB_ASSIGN_OR_RETURN(const bool whole, page.ReadSlots(index, counts, ranking.slots()));
@@ -205,17 +254,161 @@ absl::Status CountPostings(const text::Postings& postings, v1::TermCounts* count
   });
 }
 
+// Empty if the shard cannot tell without a scan.
+absl::StatusOr<text::Totals> TotalsOfShard(const SearchContext& context,
+                                           const v1::ShardIndex& index) {
+  // The journal lacks the versions that this side received as the follower of a migration.
+  if (ReceivesCopies(context.state) || context.ts.value() < context.state.live().serves_from()) {
+    return text::Totals();
+  }
+  return TextTotalsAt(context.reader, context.shard, context.state.indexes(), index, context.ts);
+}
+
+// Answers either round of a ranking from the terms that the leader has lent. Its pages have the
+// same cursors and counts as those of PostingsPage, so another leader can continue the search.
+class CachedSearch {
+ public:
+  // Unset if the cached terms cannot answer the search.
+  static std::optional<text::Query> QueryFor(const SearchContext& context,
+                                             const v1::SearchNodes& search) {
+    if (!search.from().empty() && search.from()[0] != kByIndex) return std::nullopt;
+    const v1::TermRanking& ranking = search.terms().ranking();
+    const auto is_asked = [&ranking](const v1::SlotRange& own) {
+      return ranking.slots().first() <= own.first() && own.last() <= ranking.slots().last();
+    };
+    if (ranking.has_slots() && !std::ranges::all_of(context.state.slots(), is_asked) &&
+        !GRAPHDB_MUTANT("rule-X9.cached-whole-shard")) {
+      return std::nullopt;
+    }
+    std::optional<text::Query> query = QueryOf(search.terms());
+    if (query.has_value() && !text::HasOnlySingleTerms(query->root)) query.reset();
+    return query;
+  }
+
+  CachedSearch(const SearchContext& context, const v1::ShardIndex& index, SearchAids* aids,
+               LentTerms& lent)
+      : context_(context), index_(index), aids_(aids), lent_(lent) {
+    for (auto& [key, term] : lent_.terms) {
+      if (term.index_number != index.number()) term = {};
+    }
+  }
+
+  // `totals` are those of the shard.
+  absl::StatusOr<v1::SearchResult> Answer(const v1::SearchNodes& search, const text::Query& query,
+                                          const text::Totals& totals) {
+    const v1::TermRanking& ranking = search.terms().ranking();
+    v1::SearchResult page;
+    if (ranking.has_slots()) {
+      context_.limits = kRankingLimits;
+      GRAPHDB_RETURN_IF_ERROR(Count("", &page));
+      if (!page.resume().empty()) return v1::SearchResult();
+      return Rank(query, ranking.counts(), {ranking.totals().begin(), ranking.totals().end()},
+                  ranking.best());
+    }
+    GRAPHDB_RETURN_IF_ERROR(Count(PositionOfCursor(search.from()), &page));
+    const bool is_whole = search.from().empty() && page.resume().empty();
+    if (is_whole && ranking.only_shard()) return Rank(query, page.counts(), totals, ranking.best());
+    if (search.from().empty()) page.mutable_totals()->Add(totals.begin(), totals.end());
+    page.set_postings_omitted(!is_whole || lent_.postings() > kCountedCachedPostings());
+    if (page.postings_omitted()) return page;
+    text::Postings postings;
+    for (const auto& [key, term] : lent_.terms) term.list->AddTo(key, &postings);
+    page.set_postings(std::move(postings.packed));
+    return page;
+  }
+
+ private:
+  // Counts one page of postings. A term that it counts from its start to its end is then complete,
+  // and at the timestamp of the search.
+  absl::Status Count(absl::string_view from, v1::SearchResult* result) {
+    const Superseded* superseded = nullptr;
+    if (!lent_.complete()) {
+      GRAPHDB_ASSIGN_OR_RETURN(superseded,
+                               ExtendSuperseded(context_, index_.relationships(), aids_));
+    }
+    PostingsPage page(context_, {}, "", superseded);
+    TermUpdater updater(context_, index_, lent_.commits);
+    v1::TermCounts& counts = *result->mutable_counts();
+    for (auto& [key, term] : lent_.terms) {
+      if (from >= storage::PrefixRange(key).end) continue;
+      std::string at(std::max<absl::string_view>(from, key));
+      if (!page.IsFull()) {
+        GRAPHDB_ASSIGN_OR_RETURN(const size_t count, CountTerm(key, term, page, updater, &at));
+        if (count > 0) {
+          counts.add_keys(key);
+          counts.add_elements(count);
+        }
+      }
+      result->set_resume(CursorAt(kByIndex, at));
+      if (!at.empty()) break;
+      if (term.complete()) result->set_expected(result->expected() + term.list->size());
+    }
+    return absl::OkStatus();
+  }
+
+  // Counts the postings from `*at` on, and sets that as ReadFrequencies does.
+  absl::StatusOr<size_t> CountTerm(const std::string& key, CachedTerm& term, PostingsPage& page,
+                                   TermUpdater& updater, std::string* at) {
+    const bool begins = *at == key;
+    if (!begins && *at != term.rest) {  // the earlier pages have not left the term like this
+      GRAPHDB_ASSIGN_OR_RETURN(const auto uncached, page.ReadFrequencies(index_, key, at));
+      return uncached.size();
+    }
+    CachedTerm next = term;
+    if (next.list == nullptr) {
+      next = {std::make_shared<text::PackedList>(), key, context_.ts, index_.number()};
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const size_t lookups, updater.Update(key, &next));
+    const size_t counted = begins ? 0 : next.list->size();
+    if (!next.complete()) {
+      GRAPHDB_COVER("shard.cached_term_loaded");
+      GRAPHDB_ASSIGN_OR_RETURN(auto more, page.ReadFrequencies(index_, key, &next.rest));
+      GRAPHDB_ASSIGN_OR_RETURN(next.list, text::PackedList::Change(next.list, {}, std::move(more)));
+    }
+    page.AddVisits(lookups);  // only now, so that every page reads something
+    term = std::move(next);
+    *at = term.rest;
+    return term.list->size() - counted;
+  }
+
+  v1::SearchResult Rank(const text::Query& query, const v1::TermCounts& of_all_shards,
+                        text::Totals totals, size_t best) const {
+    GRAPHDB_COVER("shard.cached_terms_ranked");
+    const text::TermCounts counts = CountsOf(of_all_shards);
+    text::CountedLists lists;
+    for (const auto& [key, term] : lent_.terms) {
+      GRAPHDB_CHECK(term.complete());
+      const auto count = counts.find(key);
+      if (count != counts.end()) lists[key] = {term.list, count->second};
+    }
+    const auto hits =
+        text::BestOfLists(query, lists, std::move(totals), best, kShardRankingStepsMax);
+    return hits.has_value() ? RankedResult(*hits) : v1::SearchResult();
+  }
+
+  SearchContext context_;
+  const v1::ShardIndex& index_;
+  SearchAids* const aids_;
+  LentTerms& lent_;
+};
+
 }  // namespace
 
 absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
-                                             const v1::SearchNodes& search,
-                                             Superseded::Ref* superseded) {
+                                             const v1::SearchNodes& search, SearchAids* aids) {
   const v1::ShardIndex wanted = StoredIndexesOf(search.terms().index()).front();
   const v1::ShardIndex* const index = FindBuilt(context.state.indexes(), wanted);
-  GRAPHDB_ASSIGN_OR_RETURN(*superseded,
-                           Superseded::Extend(context, wanted.relationships(), *superseded));
-  const Superseded* const replaced =
-      *superseded != nullptr && (*superseded)->complete() ? superseded->get() : nullptr;
+  const std::optional<text::Query> query = index != nullptr && aids->terms.has_value()
+                                               ? CachedSearch::QueryFor(context, search)
+                                               : std::nullopt;
+  if (query.has_value()) {
+    // With totals, the index is older than every later commit, so the journal lists their elements.
+    GRAPHDB_ASSIGN_OR_RETURN(const text::Totals totals, TotalsOfShard(context, *index));
+    if (!totals.empty())
+      return CachedSearch(context, *index, aids, *aids->terms).Answer(search, *query, totals);
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(const Superseded* const replaced,
+                           ExtendSuperseded(context, wanted.relationships(), aids));
   if (search.terms().ranking().has_slots()) {
     return index == nullptr ? v1::SearchResult()
                             : RankSlots(context, search.terms(), *index, replaced);
@@ -223,13 +416,8 @@ absl::StatusOr<v1::SearchResult> SearchTerms(const SearchContext& context,
   GRAPHDB_ASSIGN_OR_RETURN(text::TermSelector selector, SelectorOf(search.terms()));
   PostingsPage page(context, std::move(selector), PositionOfCursor(search.from()), replaced);
   char mode = search.from().empty() ? kByElement : search.from()[0];
-  // The journal lacks the versions that this side received as the follower of a migration.
-  const bool has_totals =
-      !ReceivesCopies(context.state) && context.ts.value() >= context.state.live().serves_from();
-  if (search.from().empty() && index != nullptr && has_totals) {
-    GRAPHDB_ASSIGN_OR_RETURN(
-        page.postings.totals,
-        TextTotalsAt(context.reader, context.shard, context.state.indexes(), *index, context.ts));
+  if (search.from().empty() && index != nullptr) {
+    GRAPHDB_ASSIGN_OR_RETURN(page.postings.totals, TotalsOfShard(context, *index));
     if (!page.postings.totals.empty()) mode = kByIndex;
   }
   v1::SearchResult result;

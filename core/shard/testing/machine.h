@@ -1,6 +1,7 @@
 // Machine: applies single commands to a shard's state machine, for directed tests of its rules.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -37,6 +38,7 @@ class Machine {
     SetCostlyChecks(false);
     EXPECT_TRUE(result.ok()) << result.status();
     if (!result.ok()) return ApplyResult();
+    if (on_batch != nullptr) on_batch(batch);
     EXPECT_TRUE(engine_.Write(kShard, index_, std::move(batch)).ok());
     return *std::move(result);
   }
@@ -138,6 +140,8 @@ class Machine {
   const storage::MemoryKv& engine() const { return engine_; }
   void Lose(const std::string& key) { engine_.mutable_map().erase(key); }
   void Damage(const std::string& key) { engine_.mutable_map()[key] = "?"; }
+
+  std::function<void(const env::KvBatch&)> on_batch;  // may be null
 
  private:
   ShardStateMachine machine_{kShard};

@@ -27,6 +27,7 @@ struct TermCensus {
       elements[counts.keys(i)] += counts.elements(i);
       postings += counts.elements(i);
     }
+    cached += page.expected();
     text::Postings part{std::move(*page.mutable_postings()),
                         {page.totals().begin(), page.totals().end()}};
     text::AddTotals(part.totals, 1, &totals);
@@ -37,6 +38,7 @@ struct TermCensus {
 
   std::map<std::string, uint64_t> elements;  // by term key
   uint64_t postings = 0;
+  uint64_t cached = 0;  // of the postings
   text::Totals totals;
   bool has_all = true;  // of the postings, in `sent`
   PostingsPage sent;
@@ -54,8 +56,12 @@ bool KeepBest(const PartResults& results, size_t count, std::vector<text::Hit>* 
   return true;
 }
 
+size_t RankingsPerShard(uint64_t postings, size_t shards) {
+  return std::min<size_t>(1 + postings / shards / kPostingsPerRanking(), kSlotCount / shards);
+}
+
 AsyncOr<std::optional<PostingsPage>> RankOnShards(ShardClient& client, v1::ReadRequest read,
-                                                  const TermCensus& census) {
+                                                  const TermCensus& census, size_t per_shard) {
   v1::TermRanking& ranking = *read.mutable_search()->mutable_terms()->mutable_ranking();
   for (const auto& [key, elements] : census.elements) {
     ranking.mutable_counts()->add_keys(key);
@@ -63,8 +69,6 @@ AsyncOr<std::optional<PostingsPage>> RankOnShards(ShardClient& client, v1::ReadR
   }
   ranking.mutable_totals()->Add(census.totals.begin(), census.totals.end());
   const size_t shards = client.map().shards().size();
-  const size_t per_shard =
-      std::min<size_t>(1 + census.postings / shards / kPostingsPerRanking(), kSlotCount / shards);
   const PlacePart place = [&client, per_shard](uint16_t part, v1::SearchNodes* request) {
     return PlaceShare(client.map(), per_shard, part,
                       request->mutable_terms()->mutable_ranking()->mutable_slots());
@@ -105,7 +109,16 @@ AsyncOr<std::optional<PostingsPage>> FindBestMatches(ShardClient& client, v1::Re
     cursor = NextCursor(results);
   }
   if (census.has_all) co_return std::move(census.sent);
-  co_return co_await RankOnShards(client, std::move(read), census);
+  // A leader uses its cached postings only if it is asked for all of its slots at once. It may have
+  // lost them since it has counted them.
+  const size_t per_shard = RankingsPerShard(census.postings, shards);
+  const uint64_t uncached = census.postings - std::min(census.postings, census.cached);
+  if (per_shard > 1 && RankingsPerShard(uncached, shards) == 1) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(std::optional<PostingsPage> page,
+                                co_await RankOnShards(client, read, census, 1));
+    if (page.has_value()) co_return page;
+  }
+  co_return co_await RankOnShards(client, std::move(read), census, per_shard);
 }
 
 }  // namespace graphdb::txn

@@ -12,8 +12,7 @@ absl::Status LocalReplica::LoadState() {
   absl::StatusOr<shard::ShardStateView> state = shard::LoadShardState(options_.shard, engine_);
   if (!state.ok()) return state.status();
   state_ = *std::move(state);
-  if (state_.indexes.has_value())
-    searches_->vectors.FollowSchema(state_.indexes->schema_revision());
+  if (state_.indexes.has_value()) searches_->FollowSchema(state_.indexes->schema_revision());
   // The floors of a follower rise with the timestamps that it applies.
   seen_ = std::max(seen_, state_.highest_copied);
   return absl::OkStatus();

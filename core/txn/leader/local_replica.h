@@ -31,7 +31,8 @@ class LocalReplica {
         engine_(engine),
         cache_(cache),
         searches_(std::make_shared<SearchMemory>(
-            SearchMemory{{options_.vector_cache_bytes, options_.cache_files}})) {}
+            SearchMemory{{options_.vector_cache_bytes, options_.cache_files},
+                         shard::PostingCache(options_.posting_cache_bytes)})) {}
 
   const ShardLeaderOptions& options() const { return options_; }
   const env::KvEngine& engine() const { return engine_; }

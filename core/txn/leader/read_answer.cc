@@ -14,6 +14,7 @@ namespace {
 // A step is a search of the engine. These take about as long.
 constexpr size_t kEntriesPerStep = 16;  // that an iterator passes, or that the node cache has
 constexpr size_t kCachedBytesPerStep = 4u << 10;
+constexpr size_t kCachedPostingsPerStep = 64;
 
 // A reader whose calls fail after a number of steps.
 class MeteredReader final : public env::KvReader {
@@ -66,16 +67,26 @@ class MeteredReader final : public env::KvReader {
   mutable int64_t entries_left_;
 };
 
-// The meter counts only the work of the engine, so a query with patterns or many clauses is large.
-bool MayHaveFewPostings(const v1::TermSearch& search, const shard::Superseded* superseded) {
+// The meter counts only the work of the engine, so a query with patterns or many clauses is large,
+// and so is one that has to rank or to change long cached lists.
+bool MayHaveFewPostings(const v1::TermSearch& search, const shard::SearchAids& aids,
+                        uint32_t steps_max) {
   constexpr size_t kQueryBytesMax = 128;
+  const v1::TermRanking& ranking = search.ranking();
+  if (!search.has_ranking() || ranking.query().size() > kQueryBytesMax) return false;
+  if (aids.terms.has_value()) {
+    const shard::LentTerms& lent = *aids.terms;
+    const bool only_counts =
+        !ranking.has_slots() && !ranking.only_shard() && lent.complete() && lent.commits.empty();
+    if (!only_counts && lent.postings() > steps_max * kCachedPostingsPerStep) return false;
+    if (lent.complete()) return true;
+  }
   const auto is_plain = [](const v1::TermSearch::Pattern& pattern) {
     return pattern.regex().empty() && pattern.similar_to().empty();
   };
-  return search.has_ranking() && !search.ranking().has_slots() &&
-         search.ranking().query().size() <= kQueryBytesMax &&
+  return !ranking.has_slots() &&
          std::all_of(search.patterns().begin(), search.patterns().end(), is_plain) &&
-         superseded != nullptr && superseded->complete();
+         aids.superseded != nullptr && aids.superseded->complete();
 }
 
 bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOptions& options,
@@ -85,7 +96,7 @@ bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOp
   }
   if (read.search.has_value() && read.search->has_terms()) {
     return read.search->from().empty() &&
-           MayHaveFewPostings(read.search->terms(), options.aids->superseded.get());
+           MayHaveFewPostings(read.search->terms(), *options.aids, steps_max);
   }
   if (read.search.has_value() && read.search->has_constraint()) return false;
   if (read.for_copy && !read.ranges.empty()) return false;

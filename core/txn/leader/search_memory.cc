@@ -14,8 +14,19 @@ constexpr Threshold kSupersededSetsMax{"superseded-sets", 16};
 
 void SearchMemory::Clear() {
   vectors.Clear();
+  postings.Clear();
   lists.Clear();
   superseded.clear();
+}
+
+void SearchMemory::OnBatch(const env::KvBatch& batch) {
+  postings.OnBatch(batch);
+  lists.OnBatch(batch);
+}
+
+void SearchMemory::FollowSchema(uint64_t revision) {
+  vectors.FollowSchema(revision);
+  postings.FollowSchema(revision);
 }
 
 SearchLoan::SearchLoan(std::shared_ptr<SearchMemory> memory, const env::KvReader& engine,
@@ -32,6 +43,7 @@ SearchLoan::SearchLoan(std::shared_ptr<SearchMemory> memory, const env::KvReader
     name_ = search.terms().index().SerializeAsString();
     if (memory_->superseded.size() > kSupersededSetsMax()) memory_->superseded.clear();
     aids_.superseded = memory_->superseded[name_];
+    aids_.terms = memory_->postings.Lend(engine, shard, search.terms(), ts, &terms_loan_);
   } else if (ShortLists::Serve(search)) {
     // The search itself reports an error.
     const std::optional<v1::ShardStateRecord> state =
@@ -56,6 +68,7 @@ void SearchLoan::Return(const shard::StoredRead& read) {
   if (found_.has_value()) list_->Extend(*read.search, ts_, *found_);
   if (read.search->has_vectors())
     memory_->vectors.TakeBack(name_, lent_vectors_, std::move(aids_.vectors));
+  if (aids_.terms.has_value()) memory_->postings.TakeBack(terms_loan_, *std::move(aids_.terms));
   if (memory_->superseded.contains(name_)) memory_->superseded[name_] = std::move(aids_.superseded);
 }
 

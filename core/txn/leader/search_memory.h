@@ -4,10 +4,12 @@
 // Deterministic thread only.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 
+#include "core/shard/index/posting_cache.h"
 #include "core/shard/index/search_aids.h"
 #include "core/shard/stored_read.h"
 #include "core/txn/leader/short_lists.h"
@@ -17,8 +19,11 @@ namespace graphdb::txn {
 
 struct SearchMemory {
   void Clear();
+  void OnBatch(const env::KvBatch& batch);
+  void FollowSchema(uint64_t revision);
 
   VectorCache vectors;
+  shard::PostingCache postings;
   ShortLists lists = {};
   std::map<std::string, shard::Superseded::Ref> superseded = {};  // by the definition of an index
 };
@@ -39,6 +44,7 @@ class SearchLoan {
   shard::SearchAids aids_;
   std::string name_;  // of the vectors or the superseded elements
   shard::VectorPartRef lent_vectors_;
+  uint64_t terms_loan_ = 0;
   std::shared_ptr<ShortList> list_;
   std::optional<v1::SearchResult> found_;  // for the list
 };

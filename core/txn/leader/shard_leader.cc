@@ -73,9 +73,7 @@ void ShardLeader::Step(ShardEvent event, std::vector<ShardEffect>* effects) {
                           leading() ? impl_->leadership->queued() : 0);
 }
 
-void ShardLeader::OnBatch(const env::KvBatch& batch) {
-  impl_->replica.searches()->lists.OnBatch(batch);
-}
+void ShardLeader::OnBatch(const env::KvBatch& batch) { impl_->replica.searches()->OnBatch(batch); }
 
 bool ShardLeader::leading() const { return impl_->leadership.has_value(); }
 

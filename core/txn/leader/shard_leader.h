@@ -109,6 +109,7 @@ struct ShardLeaderOptions {
   std::function<std::unique_ptr<env::KvReader>()> take_snapshot;  // null: no read is
   storage::NodeCache* nodes = nullptr;                            // of the engine; may be null
   size_t vector_cache_bytes = 0;
+  size_t posting_cache_bytes = 0;
   env::CacheFiles* cache_files = nullptr;  // may be null
 };
 

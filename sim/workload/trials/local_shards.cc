@@ -35,6 +35,7 @@ txn::ShardLeaderOptions DrawLeaderOptions(Random& rng) {
   options.read_bytes_max = OneOf<size_t>(rng, {200, 1u << 20, 1u << 20});
   options.inline_read_steps = OneOf(rng, {4u, 256u});
   options.vector_cache_bytes = OneOf<size_t>(rng, {0, 1u << 20, 1u << 20, 1u << 20});
+  options.posting_cache_bytes = options.vector_cache_bytes;
   return options;
 }
 

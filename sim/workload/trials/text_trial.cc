@@ -1,4 +1,6 @@
 #include <cmath>
+#include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -7,10 +9,12 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/base/utf8.h"
 #include "core/graph/text/analyzer.h"
 #include "core/graph/text/language_cases.h"
+#include "core/graph/text/max_score.h"
 #include "core/graph/text/ranking.h"
 #include "sim/workload/trials/trials.h"
 
@@ -231,6 +235,50 @@ void CheckTermsOfAnalyzer(Random& rng, TrialReport& report) {
   report.Expect(all[1].empty() || all[1] != all[2], "two long words have one term");
 }
 
+std::string HitsText(const std::vector<text::Hit>& hits) {
+  return absl::StrJoin(hits, " ", [](std::string* out, const text::Hit& hit) {
+    absl::StrAppendFormat(out, "%d:%a", hit.id, hit.score);
+  });
+}
+
+// The ranker that skips finds what the one that scores every match does (rule X9).
+void CheckSkipping(Random& rng, TrialReport& report) {
+  const std::string terms[] = {"b", "c", "d", "e", "f"};
+  std::string words;
+  for (uint64_t left = 1 + rng.Below(5); left > 0; --left) {
+    const char* const sign = OneOf(rng, {"", "", "", "", "", "", "+", "-"});
+    const std::string& term = OneOf(rng, terms);
+    absl::StrAppend(&words, sign, term, rng.Chance(1, 5) ? "^2.5 " : " ");
+  }
+  report.BeginCase(absl::StrCat("the best matches of ", words));
+  graph::IndexDefinition index{"pages", "Page", {"body"}};
+  index.analyzer = text::kDefaultAnalyzer;
+  const text::Query query = text::ParseQuery(words, index).value();
+  const int64_t elements = rng.Between(1, 400);
+  text::Postings postings{"", {elements, 20 * elements}};
+  std::map<std::string, text::PackedList::Ref> packed;
+  for (const std::string& term : terms) {
+    const uint64_t rarity = uint64_t{1} << rng.Below(5);
+    std::vector<text::Frequency> found;
+    for (uint64_t id = 1; id <= static_cast<uint64_t>(elements); ++id) {
+      if (!rng.Chance(1, rarity)) continue;
+      found.push_back({id, rng.Chance(1, 100) ? 4u : 1u, static_cast<uint32_t>(16 + id % 9)});
+    }
+    packed[text::TermKey(0, term)] =
+        text::PackedList::Change(std::make_shared<text::PackedList>(), {}, found).value();
+  }
+  text::CountedLists lists;
+  for (const auto& [key, list] : packed) {
+    list->AddTo(key, &postings);
+    lists[key] = {list, list->size()};
+  }
+  const size_t best = 1 + rng.Below(3);
+  const auto skipping = text::BestOfLists(query, lists, postings.totals, best, UINT64_MAX);
+  report.ExpectEqual("its matches",
+                     HitsText(text::RankPart(query, postings, {}, best, UINT64_MAX).value()),
+                     HitsText(skipping.value_or(std::vector<text::Hit>())));
+}
+
 }  // namespace
 
 void TryTexts(Random& rng, TrialReport& report) {
@@ -243,6 +291,7 @@ void TryTexts(Random& rng, TrialReport& report) {
   const uint32_t version = OneOf(rng, {1u, 2u});
   CheckLanguageCase(OneOf(rng, common), version, report);
   CheckTermsOfAnalyzer(rng, report);
+  CheckSkipping(rng, report);
 }
 
 }  // namespace graphdb::sim
