@@ -66,7 +66,14 @@ def busy_share(pids: list[int], seconds: float) -> float:
     return (cpu_seconds(*pids) - before) / seconds
 
 
+def _status_mib(pid: int, key: str) -> float:
+    return int(Path(f"/proc/{pid}/status").read_text().partition(key)[2].split()[0]) / 1024
+
+
 def peak_mib(*pids: int) -> float:
     """Returns the peak memory of the largest process."""
-    return max(int(Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2].split()[0])
-               for pid in pids) / 1024
+    return max(_status_mib(pid, "VmHWM:") for pid in pids)
+
+
+def resident_mib(*pids: int) -> float:
+    return sum(_status_mib(pid, "VmRSS:") for pid in pids)

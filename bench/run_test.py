@@ -4,6 +4,7 @@
 Usage: run_test.py GRAPHDB GRAPHDB_CLI POINT_LOAD
 """
 
+import argparse
 import math
 import os
 import sys
@@ -13,10 +14,13 @@ from pathlib import Path
 
 ROOT = Path(__file__).absolute().parents[1]
 sys.path[0] = str(ROOT)
-from bench import page  # noqa: E402
+from bench import agreement, contestants, page  # noqa: E402
+from bench.contest import Contest, Result, Turn, Work, client  # noqa: E402
+from bench.context import Bench  # noqa: E402
 from bench.figures import Bar, compare, paired, ratio, take_turns  # noqa: E402
-from bench.processes import launcher  # noqa: E402
-from bench.suites import SUITES  # noqa: E402
+from bench.processes import Failure, launcher  # noqa: E402
+from bench.suites import SUITES, neo4j_speed  # noqa: E402
+from bench.suites.neo4j_workloads import GROUPS, Data, Kind, Workload  # noqa: E402
 
 PAGE = "before\n<!-- bench/run spill -->\n{}<!-- end -->\n<!-- bench/run aged -->\n<!-- end -->\n"
 
@@ -36,6 +40,12 @@ class RunTest(unittest.TestCase):
             f"--{flag}={self.folder}" for flag in ("programs", "baseline", "tools", "work")))
         self.assertIn(result.returncode, status, result.stderr)
         return result.stdout + result.stderr
+
+    def use_drivers(self):
+        if "GRAPHDB_DRIVERS" not in os.environ:
+            self.skipTest("GRAPHDB_DRIVERS is not set")
+        (self.folder / "packages").symlink_to(os.environ["GRAPHDB_DRIVERS"])
+        os.environ["PATH"] += os.pathsep + os.environ["GRAPHDB_DRIVERS"]  # It has a link to node.
 
     def test_limits_apply_to_the_ratios_of_alternating_turns(self):
         clock = iter(range(6))
@@ -71,11 +81,55 @@ class RunTest(unittest.TestCase):
     def test_two_builds_are_compared(self):
         self.assertRegex(self.bench([0], "--smoke", "cpu"), r"`SET` \| [\d,.]+ µs \| [\d,.]+ µs")
 
-    @unittest.skipUnless("GRAPHDB_DRIVERS" in os.environ, "GRAPHDB_DRIVERS is not set")
     def test_the_javascript_client_runs(self):
-        (self.folder / "packages").symlink_to(os.environ["GRAPHDB_DRIVERS"])
-        os.environ["PATH"] += os.pathsep + os.environ["GRAPHDB_DRIVERS"]  # It has a link to node.
+        self.use_drivers()
         self.assertIn("commits/s", self.bench([0], "--smoke", "contention/counter"))
+
+    def test_rankings_may_differ_only_in_ties(self):
+        ours = {"rows": [[1, 3.0], [2, 3.0], [3, 2.0], [4, 1.0]]}
+        for agrees, rows in ((True, [[2, 3.0], [1, 3.000001], [3, 2.0], [9, 1.0]]),
+                             (False, [[1, 3.0], [2, 3.0], [9, 2.0], [4, 1.0]]),
+                             (False, [[1, 3.0], [3, 3.0], [2, 2.0], [4, 1.0]]),
+                             (False, [[1, 3.0], [2, 3.0], [4, 1.0], [3, 2.0]]),
+                             (False, [[1, 3.0], [2, 3.0], [3, 2.0], [4, 1.001]]),
+                             (False, [[1, 3.0], [2, 3.0], [3, 2.0]])):
+            self.assertEqual(agreement.same_ranking(ours, {"rows": rows}), agrees, rows)
+
+    def test_the_summaries_beside_neo4j_count_their_own_workloads(self):
+        def workload(kind, ours, older):
+            return Workload("", Result([[Turn(each, each)] for each in (ours, 1, older)]), kind)
+
+        workloads = [*[workload(Kind.BULK_WRITE, 2, 2)] * 17, *[workload(Kind.OTHER, 1, 1)] * 48,
+                     workload(Kind.QUESTION, 2 ** 5, 40), workload(Kind.LARGE_QUESTION, 50, 50),
+                     workload(Kind.CLUSTER_LOAD, 3, 3), workload(Kind.UNCOUNTED, 120, 100)]
+        self.assertEqual([(round(figure.value, 2), figure.missed())
+                          for figure in neo4j_speed.summaries(workloads)],
+                         [(1.26, True), (2, True), (50, True), (2, False), (3, False), (1.2, True)])
+        self.assertFalse(any(figure.missed() for figure in neo4j_speed.summaries(workloads[:3])))
+
+    def test_the_neo4j_workloads_run_and_differences_are_noticed(self):
+        """A second GraphDB takes the place of Neo4j."""
+        self.use_drivers()
+        bench = Bench(argparse.Namespace(smoke=True, scale=0.1, work=self.folder,
+                                         programs=self.folder))
+        with (client(bench, self.folder) as driver,
+              contestants.graphdb(bench, "one", self.folder) as one,
+              contestants.graphdb(bench, "other", self.folder) as other):
+            contest = Contest(driver, [one, other], bench.scale, True, waits_for_idle=False)
+            data = Data(contest)
+            kinds = [workload.kind for name, group in GROUPS.items() if name != "cluster"
+                     for workload in group(data)]
+            self.assertEqual(sum(map(kinds.count, neo4j_speed.COUNTED)), neo4j_speed.WORKLOADS)
+            self.assertEqual(kinds.count(Kind.BULK_WRITE), neo4j_speed.BULK_WRITES)
+            data.check()
+            other.database.execute("MATCH (p:Person {id: 50}) SET p.age = 0")
+            self.assertRaisesRegex(Failure, "differ", data.check)
+            self.assertRaisesRegex(Failure, "differ", contest.each,
+                                   Work(["MATCH (p:Person {age: 0}) SET p.age = 1"]), 1)
+            self.assertRaisesRegex(Failure, "neither found nor changed", contest.repeated,
+                                   Work(["MATCH (n:Missing) RETURN n"]))
+            self.assertRaisesRegex(Failure, "one: RETURN x: .*SyntaxError", contest.execute,
+                                   "RETURN x")
 
 
 if __name__ == "__main__":

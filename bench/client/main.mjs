@@ -12,10 +12,11 @@ import { firstAnswer, graphOperations, protocols, slowReader } from './protocols
 import { queries } from './queries.mjs';
 import { search } from './search.mjs';
 import { shop } from './shop.mjs';
+import { turns } from './turns.mjs';
 
 const WORKLOADS = {
   answers, bulkMerges, calls, firstAnswer, graphOperations, keyedValues, overload, protocols,
-  queries, search, shop, slowReader, updateBesideWrites,
+  queries, search, shop, slowReader, turns, updateBesideWrites,
 };
 
 const job = JSON.parse(process.argv[3]);

@@ -2,27 +2,12 @@
 // in its result has the milliseconds of the calls to each of the two.
 import assert from 'node:assert/strict';
 import { load, timed, times } from './common.mjs';
+import { DIMENSIONS, normal, uniform } from './rows.mjs';
 
-const DIMENSIONS = 384;
 const TOPICS = 100;
 const BATCH = 500;
 const WORDS = 50_000;
 const NEAREST = `CALL db.index.vector.queryNodes('near', 10, $query) YIELD node RETURN node.n`;
-
-function uniform(seed) {
-  let state = Math.imul(seed + 1, 0x9e3779b1);
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let bits = Math.imul(state ^ (state >>> 16), 0x21f0aaad);
-    bits = Math.imul(bits ^ (bits >>> 15), 0x735a2d97);
-    return (((bits ^ (bits >>> 15)) >>> 0) + 0.5) / 2 ** 32;
-  };
-}
-
-function normal(seed) {
-  const next = uniform(seed);
-  return Array.from({ length: DIMENSIONS }, () => Math.sqrt(-2 * Math.log(next())) * Math.cos(2 * Math.PI * next()));
-}
 
 // A vector is one of a few topics plus as much noise. Both systems get the same 32-bit values.
 const topics = Array.from({ length: TOPICS }, (_, topic) => normal(-2 - topic));

@@ -4,10 +4,9 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { DRIVER_RETRY as RETRY } from './bolt.mjs';
 import { cpuMsOf, forRounds, isTransient, load, rowsOf, takeTurns, timed, times } from './common.mjs';
 
-// The defaults of neo4j-driver for a managed transaction.
-const RETRY = { firstDelayMs: 1000, multiplier: 2, jitter: 0.2, totalMs: 30_000 };
 const SERIALIZATION_FAILURE = '40001';
 const DEADLOCK = '40P01';
 const WARM_UP_SECONDS = 2;

@@ -1,10 +1,11 @@
 """All suites by name, in the order of docs/performance.md."""
 
 from bench.suites import (aged, answers, drivers, graph, gray, live_migration, migration,
-                          neo4j_move, operations, orders, points, queries, schema, search,
-                          statements, writes)
+                          neo4j_move, neo4j_speed, operations, orders, points, queries, schema,
+                          search, statements, writes)
 
 SUITES = {suite.name: suite for suite in (
+    neo4j_speed.NEO4J,
     points.ETCD, points.CPU, points.LOOPS, writes.KEYED, writes.CONTENTION, orders.ORDERS,
     graph.GRAPH, queries.QUERIES, queries.CACHE, queries.LARGE, statements.SMALL_WORK,
     statements.SPILL, search.SEARCH, drivers.BOLT, drivers.OVERLOAD, migration.MIGRATION,
