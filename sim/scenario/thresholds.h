@@ -90,6 +90,8 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"csv-batch-bytes", 64, 1024},
     {"task-step-bytes", 256, 16384},
     {"create-prefetch-paths", 1, 2},
+    {"subquery-rows", 1, 4},
+    {"known-list-filtered", 1, 4},
     {"joined-clauses", 1, 2},
     {"clauses-ahead", 1, 2},
     {"buffer-bytes", 64, 2048},

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/batch_conflict.h"
+#include "core/cypher/operators/body_runner.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
@@ -42,7 +44,9 @@ class InTransactionsOperator : public Operator {
  private:
   struct Group {
     Batch rows;
-    std::vector<Batch> results = {};  // these three are of the last attempt
+    BodyRunner::Mode mode = BodyRunner::Mode::kTogether;
+    std::vector<Batch> results = {};  // these four are of the last attempt
+    bool failed_together = false;
     Counters counters = {};
     size_t memory_bytes = 0;
   };
@@ -114,19 +118,37 @@ class InTransactionsOperator : public Operator {
     if (started) {
       std::vector<InnerTransaction> bodies;
       bodies.reserve(groups_.size());
-      for (Group& group : groups_) {
-        const auto body = [this, &group](txn::GraphTransaction& transaction) {
-          return Attempt(transaction, group);
-        };
-        bodies.push_back({body, group.rows.rows()});
-      }
+      for (Group& group : groups_) bodies.push_back(TransactionFor(group));
       statuses = co_await context_.host().RunTransactions(std::move(bodies));
+      if (!GRAPHDB_MUTANT("rule-Q3.error-of-first-row")) co_await RepeatFailedInTurn(statuses);
     }
     for (size_t i = 0; i < groups_.size(); ++i) {
       GRAPHDB_CO_RETURN_IF_ERROR(Report(started, statuses[i], groups_[i]));
     }
     // This also ends a statement that has been stopped, whatever ON ERROR says.
     co_return co_await context_.Work(context_.limits().yield_rows);
+  }
+
+  InnerTransaction TransactionFor(Group& group) {
+    const auto body = [this, &group](txn::GraphTransaction& transaction) {
+      return Attempt(transaction, group);
+    };
+    return {body, group.rows.rows()};
+  }
+
+  // Rows that ran together may have met the error of a later row first, or a limit that no single
+  // row reaches. Their transaction has committed nothing.
+  Task<void> RepeatFailedInTurn(std::vector<absl::Status>& statuses) {
+    for (size_t i = 0; i < groups_.size(); ++i) {
+      if (!groups_[i].failed_together || !MayDependOnRows(statuses[i])) continue;
+      GRAPHDB_COVER("query.batch_repeated_in_turn");
+      groups_[i].mode = BodyRunner::Mode::kInTurn;
+      std::vector<InnerTransaction> body;
+      body.push_back(TransactionFor(groups_[i]));
+      const std::vector<absl::Status> repeated =
+          co_await context_.host().RunTransactions(std::move(body));
+      statuses[i] = repeated.front();
+    }
   }
 
   absl::Status Report(bool started, const absl::Status& status, Group& group) {
@@ -158,6 +180,7 @@ class InTransactionsOperator : public Operator {
 
   // Runs again after a conflict.
   Task<absl::Status> Attempt(txn::GraphTransaction& transaction, Group& group) {
+    group.failed_together = false;
     ExecuteOptions options = context_.options();
     options.transaction_unix_ms = RealUnixMs(context_.eval());
     const auto total = [this, &group](size_t bytes) {
@@ -176,10 +199,10 @@ class InTransactionsOperator : public Operator {
     if (rebinder.found_elements()) RebindImports(rebinder, rows);
     MemoryCharge charge(inner);
     if (!GRAPHDB_MUTANT("query.batch-forgets-attempt")) group.results.clear();
-    for (size_t i = 0; i < rows.rows(); ++i) {
-      SubqueryRun run(inner, plan_, rows.row(i));
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await run.AddAll(charge, &group.results));
-    }
+    BodyRunner runner(inner, plan_, charge, &group.results);
+    const absl::Status status = co_await runner.Run(rows, group.mode);
+    group.failed_together = runner.failed_together();
+    GRAPHDB_CO_RETURN_IF_ERROR(status);
     // The statement's snapshot may be older than the nodes that are returned.
     for (const Batch& batch : group.results) {
       for (size_t i = 0; i < batch.rows(); ++i) {

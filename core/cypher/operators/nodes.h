@@ -389,6 +389,7 @@ struct CreateNode : PlanNode {
 struct SetNode : PlanNode {
   std::span<const SetItem> items;
   bool remove = false;
+  bool numbered = false;  // the last slot of a row may hold its number (body_rows.h)
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PLAIN_ACCESS
 };
@@ -441,6 +442,9 @@ struct SubqueryNode : PlanNode {
   std::vector<std::pair<size_t, int>> outputs;
   bool optional = false;
   bool writes = false;
+  // The rows of the second child have a further slot, so that many can pass together (body_rows.h).
+  bool numbers_rows = false;
+  size_t body_width = 0;  // of its argument
   const InTransactions* batches = nullptr;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kByRows)

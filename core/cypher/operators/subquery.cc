@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
+#include "core/cypher/operators/body_runner.h"
 #include "core/cypher/operators/writer.h"
 
 namespace graphdb::cypher {
@@ -56,11 +57,9 @@ class WritingSubquery : public EagerOperator {
  protected:
   Task<absl::Status> Apply(std::vector<Batch>& batches) override {
     std::vector<Batch> results;
+    BodyRunner runner(context_, plan_, charge_, &results);
     for (const Batch& batch : batches) {
-      for (size_t i = 0; i < batch.rows(); ++i) {
-        SubqueryRun run(context_, plan_, batch.row(i));
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await run.AddAll(charge_, &results));
-      }
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await runner.Run(batch, BodyRunner::Mode::kInTurn));
     }
     batches = std::move(results);
     co_return absl::OkStatus();
@@ -154,8 +153,9 @@ class Reduce : public Operator {
 }  // namespace
 
 SubqueryRun::SubqueryRun(ExecutionContext& context, const SubqueryNode& plan, const Datum* row)
-    : context_(context), plan_(plan), outer_(plan.width) {
-  context.eval().outer_rows[plan.query->number] = outer_.Add(row);
+    : context_(context), plan_(plan), outer_(plan.body_width) {
+  std::copy_n(row, plan.width, outer_.Add());
+  context.eval().outer_rows[plan.query->number] = outer_.row(0);
   context.SetArgument(plan.argument, &outer_);
   inner_ = plan.OpenChild(context, 1);
 }
@@ -171,24 +171,6 @@ txn::AsyncOr<bool> SubqueryRun::AddNext(Batch* out) {
   }
   GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(more ? rows.rows() : 1));
   co_return more;
-}
-
-Task<absl::Status> SubqueryRun::AddAll(MemoryCharge& charge, std::vector<Batch>* out) {
-  for (bool more = true; more;) {
-    Batch rows(plan_.width);
-    GRAPHDB_CO_ASSIGN_OR_RETURN(more, co_await AddNext(&rows));
-    GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(rows.CellBytes()));
-    for (size_t i = 0; i < rows.rows(); ++i) {
-      if (out->empty() || out->back().rows() >= context_.limits().batch_rows) {
-        out->emplace_back(plan_.width);
-      }
-      const Datum* const row = out->back().Add(rows.row(i));
-      for (const auto& [column, slot] : plan_.outputs) {
-        GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(row[slot].HeldBytes()));
-      }
-    }
-  }
-  co_return absl::OkStatus();
 }
 
 std::unique_ptr<Operator> SubqueryNode::Open(ExecutionContext& context) const {

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <memory>
-#include <vector>
 
 #include "core/cypher/operators/nodes.h"
 
@@ -18,8 +17,6 @@ class SubqueryRun {
 
   // Adds the next rows, if there are any, to `out`. Returns false after the last ones.
   txn::AsyncOr<bool> AddNext(Batch* out);
-  // Adds all rows to the end of `out`.
-  Task<absl::Status> AddAll(MemoryCharge& charge, std::vector<Batch>* out);
 
  private:
   ExecutionContext& context_;

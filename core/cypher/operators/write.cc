@@ -59,8 +59,16 @@ class SetOrRemove : public EagerOperator {
     std::vector<const Expr*> exprs;
     AppendExprs(plan_.items, exprs);
     GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Prefetch(batches, exprs));
+    int64_t run = 0;
     for (Batch& batch : batches) {
       for (size_t i = 0; i < batch.rows(); ++i) {
+        // The transaction may refuse what one run of a subquery leaves, even if the next replaces
+        // it.
+        const Datum* const number = plan_.numbered ? &batch.row(i)[plan_.width - 1] : nullptr;
+        if (number != nullptr && number->is_integer() && number->integer() != run) {
+          run = number->integer();
+          GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Flush());
+        }
         GRAPHDB_CO_RETURN_IF_ERROR(co_await writer.Set(plan_.items, plan_.remove, batch.row(i)));
       }
       GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(batch.rows()));

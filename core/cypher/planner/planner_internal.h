@@ -36,7 +36,8 @@ class Planner {
   static constexpr int kNoArgument = -1;
 
   int Width() const {
-    return FirstSpareSlot() + (uses_.is_second_plan ? PathUses::kSpareSlots : 0);
+    return FirstSpareSlot() + (uses_.is_second_plan ? PathUses::kSpareSlots : 0) +
+           (numbers_rows_ ? 1 : 0);
   }
   template <typename Node>
   std::unique_ptr<Node> Make(PlanPtr input);
@@ -146,6 +147,7 @@ class Planner {
   // For the next pattern, as Pattern::counted_except. It may have further slots.
   std::optional<std::set<int>> counted_except_;
   bool after_batches_ = false;  // CALL { } IN TRANSACTIONS has been planned
+  bool numbers_rows_ = false;   // inside a subquery with SubqueryNode::numbers_rows
   std::set<int> bound_;         // slots of the current layout
   absl::Status status_;
 };

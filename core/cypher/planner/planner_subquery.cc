@@ -58,8 +58,13 @@ PlanPtr Planner::Plan(PlanPtr plan, const SubqueryClause& call) {
   auto node = Make<SubqueryNode>(std::move(plan));
   node->query = &query;
   node->argument = arguments_++;
+  node->numbers_rows =
+      options_.optimize && !query.imports.empty() && (call.writes || call.batches.has_value());
+  const bool numbers_rows = std::exchange(numbers_rows_, numbers_rows_ || node->numbers_rows);
+  node->body_width = static_cast<size_t>(Width());
   // One that imports nothing begins like a statement, so the shards can compute its start.
   node->children.push_back(PlanInner(query, query.imports.empty() ? kNoArgument : node->argument));
+  numbers_rows_ = numbers_rows;
   node->optional = call.optional;
   node->writes = call.writes;
   for (size_t i = 0; i < call.slots.size(); ++i) node->outputs.emplace_back(i, call.slots[i]);
@@ -130,6 +135,7 @@ PlanPtr Planner::PlanItems(PlanPtr plan, std::span<const SetItem> items, bool re
     auto node = Make<SetNode>(PlanSubqueries(std::move(plan), ExprsOf(stage)));
     node->items = stage;
     node->remove = remove;
+    node->numbered = numbers_rows_;
     plan = std::move(node);
   }
   return plan;

@@ -111,6 +111,7 @@ Task<void> MemoryTransaction::Turn() {
 txn::AsyncOr<std::vector<std::optional<graph::Node>>> MemoryTransaction::GetNodes(
     std::vector<ElementId> ids) {
   co_await Turn();
+  ++graph_.read_calls;
   ++counts.get_nodes;
   std::vector<std::optional<graph::Node>> nodes;
   for (const ElementId id : ids) {
@@ -123,6 +124,7 @@ txn::AsyncOr<std::vector<std::optional<graph::Node>>> MemoryTransaction::GetNode
 txn::AsyncOr<std::vector<std::optional<graph::Relationship>>> MemoryTransaction::GetRelationships(
     std::vector<RelationshipId> ids) {
   co_await Turn();
+  ++graph_.read_calls;
   std::vector<std::optional<graph::Relationship>> relationships;
   for (const RelationshipId id : ids) {
     const auto it = state_.relationships.find(id);
@@ -149,6 +151,7 @@ txn::ElementPage MemoryTransaction::SearchRelationships(
 
 absl::StatusOr<txn::ElementPage> MemoryTransaction::Search(
     const txn::ElementSearch& search, const std::optional<std::string>& cursor) {
+  ++graph_.read_calls;
   ++counts.scan_pages;
   if (search.relationships) return SearchRelationships(search, cursor);
   const auto serves = [&search](const graph::IndexDefinition& index) {
@@ -235,6 +238,7 @@ txn::AsyncOr<txn::ElementPage> MemoryTransaction::ScanNodes(std::string label,
 
 txn::AsyncOr<bool> MemoryTransaction::Expand(txn::ExpandSpec spec, txn::RelationshipSink sink) {
   co_await Turn();
+  ++graph_.read_calls;
   ++counts.expands;
   size_t first = 0;
   uint64_t first_id = 0;

@@ -39,6 +39,7 @@ class MemoryGraph {
   GraphState state;
   uint64_t next_id = 1;
   uint64_t commits = 0;
+  int read_calls = 0;  // of all its transactions
   bool suspend = false;
   size_t page_size = 3;            // small: scans of tests have several pages
   size_t expand_page_size = 1000;  // of an Expand with a cursor
