@@ -21,6 +21,16 @@ NaiveClause Nested(Kind kind, std::vector<NaiveClause> body) {
   return clause;
 }
 
+// Moves the MERGE of n0 that follows an UNWIND of u into a subquery. Each run of that must find the
+// node that an earlier one has created, and see what that has set.
+std::vector<NaiveClause> MergeInSubquery(std::vector<NaiveClause> clauses) {
+  std::vector<NaiveClause> body = {clauses[1]};
+  if (clauses.size() > 2) body.emplace_back(WithOnly("n0")).kind = Kind::kReturn;
+  clauses[1] = Nested(Kind::kCall, std::move(body));
+  clauses[1].imports = {"u"};
+  return clauses;
+}
+
 NaiveClause Foreach(std::string item, Expression list, std::vector<NaiveClause> body) {
   NaiveClause loop = Nested(Kind::kForeach, std::move(body));
   loop.name = std::move(item);
@@ -208,12 +218,12 @@ StatementDraw::Clauses StatementDraw::CallCreating() {
 
 // A subquery without columns keeps each row, however many rows its body has.
 StatementDraw::Clauses StatementDraw::CallUnit() {
+  if (rng_.Chance(1, 3)) return MergeInSubquery(MergeNode());
   Clauses clauses = {MatchSome("n0")};
   Clauses body;
   const bool of_neighbors = rng_.Chance(1, 2);
-  if (of_neighbors) {
+  if (of_neighbors)
     body.push_back(ClauseOf(Kind::kMatch, Between(Named("n0"), draw_.DrawHop(), Named("o1"))));
-  }
   body.push_back(SetClause(Sets(of_neighbors ? "o1" : "n0", false, false)));
   clauses.emplace_back(Nested(Kind::kCall, std::move(body))).imports = {"n0"};
   AddTail(true, &clauses);
