@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cypher/api/fragment.h"
 #include "core/cypher/testing/run_query.h"
+#include "core/shard/planted.h"
 #include "gtest/gtest.h"
 #include "proto/client.pb.h"
 
@@ -80,6 +81,23 @@ TEST_F(OperatorsTest, ALongListIsNotTestedAgainForEachNode) {
   MakePeople();
   StopAfterWork(100'000, &options_);
   EXPECT_EQ(Value("MATCH (n:P) WHERE n.id IN range(1001, 3000) RETURN count(n)"), "1000");
+}
+
+// Bytes equal the list of their values, so `<=` and `>=` hold between them, but `<` does not.
+TEST_F(OperatorsTest, AnInclusiveBoundFindsBothFormsOfBytes) {
+  MakePeople();
+  options_.parameters["b"] = Datum::OfBytes("\x01");
+  Run("CREATE (:P {id: $b}), (:P {id: [1]}), (:P {id: [0]})");
+  for (const auto& [condition, count] : {std::pair("n.id <= $b", "2"),
+                                         {"n.id >= [1]", "2"},
+                                         {"[1] <= n.id <= [1]", "2"},
+                                         {"[0] < n.id <= $b", "1"}}) {
+    const std::string text = absl::StrCat("MATCH (n:P) WHERE ", condition, " RETURN count(n)");
+    EXPECT_TRUE(HoldsAndIsGuarded("query.bound-has-both-forms", [&, expected = count] {
+      return Value(text) == expected;
+    })) << condition;
+  }
+  EXPECT_EQ(Value("MATCH (n:P) WHERE n.id < $b RETURN count(n)"), "0");
 }
 
 TEST_F(OperatorsTest, AnIndexGivesTheFirstRowsOfAnOrder) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
@@ -54,9 +55,20 @@ struct Tail {
   std::optional<std::string> prefix;
   bool impossible = false;
 
-  graph::IndexRange After(const graph::ValueList& equal) const {
-    return prefix.has_value() ? graph::PrefixRange(equal, *prefix)
-                              : graph::BoundedRange(equal, lower, upper);
+  // The ranges are disjoint.
+  std::vector<graph::IndexRange> After(const graph::ValueList& equal) const {
+    if (prefix.has_value()) return {graph::PrefixRange(equal, *prefix)};
+    std::vector<graph::IndexRange> ranges = {graph::BoundedRange(equal, lower, upper)};
+    // The two forms of bytes have no order, but `<=` and `>=` hold between equal values.
+    for (const std::optional<graph::IndexBound>* const bound : {&lower, &upper}) {
+      if (!bound->has_value() || !(*bound)->inclusive) continue;
+      std::optional<graph::Value> other = OtherForm((*bound)->value);
+      if (!other.has_value() || GRAPHDB_MUTANT("query.bound-has-both-forms")) continue;
+      graph::ValueList values = equal;
+      values.push_back(*std::move(other));
+      ranges.push_back(graph::EqualRange(values));
+    }
+    return ranges.size() == 1 ? ranges : graph::Normalize(std::move(ranges));
   }
 };
 
@@ -435,9 +447,11 @@ absl::StatusOr<SearchTerms> TermsOf(const SearchNode& plan, Datum* row, EvalCont
   if (tail.impossible) return terms;
   const auto add = [&] {
     for (const graph::ValueList& form : AllForms(equal)) {
-      terms.ranges.push_back(AsksForValues(plan)
-                                 ? terms.values.emplace_back(graph::ExactValueOf(form)).range
-                                 : tail.After(form));
+      if (AsksForValues(plan)) {
+        terms.ranges.push_back(terms.values.emplace_back(graph::ExactValueOf(form)).range);
+        continue;
+      }
+      for (graph::IndexRange& range : tail.After(form)) terms.ranges.push_back(std::move(range));
     }
   };
   if (!plan.list_at.has_value()) {
