@@ -123,6 +123,8 @@ bool Application::CheckCountsOfMigration() {
   VersionHistory model;
   Timestamp source_through;
   for (const auto& [key, value] : deployment_.written(Side::kSource)) {
+    // The source may still build unique keys while the cluster already takes writes.
+    if (storage::IsUniqueKey(key)) continue;
     model.Add(key, value);
     source_through = std::max(source_through, TimestampOfVersion(key));
   }
