@@ -11,6 +11,7 @@
 #include "core/graph/element_digest.h"
 #include "core/graph/proto_convert.h"
 #include "core/storage/keys.h"
+#include "sim/check/rewrite_log.h"
 #include "sim/model/batches.h"
 #include "sim/model/version_history.h"
 
@@ -30,6 +31,8 @@ class Replay {
                                                 ", op ", i, ": ", status.message()));
       }
     }
+    KeepVersions(/*relationships=*/false, updated_.nodes, &graph_.nodes);
+    KeepVersions(/*relationships=*/true, updated_.relationships, &graph_.relationships);
     // Ends are checked when the transaction commits, whatever its operations' order.
     for (const auto& [id, r] : graph_.relationships) {
       for (const ElementId end : {r.element.start, r.element.end}) {
@@ -60,6 +63,16 @@ class Replay {
         return Absent("relationship", op.delete_edge().id());
       default:
         return absl::UnimplementedError("the ledger does not support this operation");
+    }
+  }
+
+  // An element that is as it was keeps its version, if its shard has chosen so.
+  template <typename Elements>
+  void KeepVersions(bool relationships, const Elements& before, Elements* after) const {
+    for (const auto& [id, was] : before) {
+      const auto is = after->find(id);
+      if (is == after->end() || !(is->second.element == was.element)) continue;
+      if (RewriteLog::OfRun()->Has(ts_, relationships, id)) is->second.ts = was.ts;
     }
   }
 
@@ -100,6 +113,7 @@ class Replay {
   absl::Status UpdateNode(const v1::UpdateElement& op) {
     const auto it = graph_.nodes.find(op.id());
     if (it == graph_.nodes.end()) return Absent("node", op.id());
+    updated_.nodes.insert(*it);
     std::vector<std::string>& labels = it->second.element.labels;
     for (const std::string& label : op.remove_labels()) {
       labels.erase(std::remove(labels.begin(), labels.end(), label), labels.end());
@@ -138,12 +152,14 @@ class Replay {
   absl::Status UpdateEdge(const v1::UpdateElement& op) {
     const auto it = graph_.relationships.find(op.id());
     if (it == graph_.relationships.end()) return Absent("relationship", op.id());
+    updated_.relationships.insert(*it);
     it->second.ts = ts_;
     return Change(op.set(), &it->second.element.properties);
   }
 
   LedgerGraph& graph_;
   const Timestamp ts_;
+  LedgerGraph updated_;  // as they were before their first update
 };
 
 std::string KindOf(const graph::Node& node) { return absl::StrJoin(node.labels, ":"); }

@@ -1,6 +1,7 @@
 // GraphLedger: the graph as the acknowledged transactions made it, from the
 // clients' side alone: what was asked, what was answered, in the order of commit
-// timestamps. The oracle of migration: no key, codec or engine is in it.
+// timestamps. The oracle of migration: no key, codec or engine is in it. Only the
+// version of an element that a transaction has left unchanged follows the RewriteLog.
 //
 //   ledger.Commit(Timestamp(12), batch, result);
 //   auto graph = ledger.At(Timestamp(40));      // an error: the answers contradict

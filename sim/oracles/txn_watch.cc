@@ -225,9 +225,11 @@ void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batc
     const Timestamp ts(LoadBig64(op.key.data() + journal.begin.size()));
     for (const uint64_t id : record->rewritten_nodes()) {
       rewrites_.emplace(ts, storage::Tag::kNode, id);
+      rewrite_log_->Add(ts, /*relationship=*/false, id);
     }
     for (const uint64_t id : record->rewritten_relationships()) {
       rewrites_.emplace(ts, storage::Tag::kEdge, id);
+      rewrite_log_->Add(ts, /*relationship=*/true, id);
     }
     stored_versions_[{group, index}] = true;
   }

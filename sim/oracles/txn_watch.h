@@ -37,6 +37,7 @@
 #include "proto/shard.pb.h"
 #include "sim/check/client_reports.h"
 #include "sim/check/history.h"
+#include "sim/check/rewrite_log.h"
 #include "sim/oracles/collect_watch.h"
 #include "sim/world/program.h"
 #include "sim/world/world.h"
@@ -93,7 +94,8 @@ class TxnWatch {
   NodeKnobs limits_;
   std::map<Entry, bool> stored_versions_;  // of the entries that were applied
   std::map<Timestamp, Txn> txns_;          // by start
-  std::set<Rewrite> rewrites_;
+  std::set<Rewrite> rewrites_;             // of this database
+  const std::shared_ptr<RewriteLog> rewrite_log_ = RewriteLog::OfRun();
 };
 
 }  // namespace graphdb::sim
