@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/model/batches.h"
 #include "sim/procedures/migration/bad_requests.h"
 
 namespace graphdb::sim {
@@ -78,11 +79,24 @@ bool CheckReaderHold(Database& source, uint32_t lease_ms) {
          source.CheckRefuses({{request, absl::StatusCode::kFailedPrecondition, "has ended"}});
 }
 
+// Makes a gateway take ids for nodes that are never committed, because the last operation fails.
+void UseUpIds(Database& source) {
+  constexpr int kIds = 12;
+  constexpr uint64_t kAbsentId = uint64_t{1} << 39;
+  v1::ClientRequest request;
+  for (int i = 0; i < kIds; ++i) AddCreateNode(request.mutable_batch(), /*id=*/0, "Unborn");
+  AddDelta(request.mutable_batch(), kAbsentId, "n", 1);
+  Operator sender(source.deployment());
+  sender.Await(sender.Send(Side::kSource, NodeId(0), request));
+}
+
+// The header must be the first one, although what it describes has changed.
 bool CheckResumedExport(Database& source) {
   v1::AdminRequest request;
   request.mutable_snapshot()->set_resumable(true);
   const std::optional<v1::AdminResponse> first = source.Require(request);
   if (!first) return false;
+  UseUpIds(source);
   request.mutable_snapshot()->set_resume_id(first->snapshot().snapshot_id());
   const std::optional<v1::AdminResponse> second = source.Require(request);
   if (!second) return false;
