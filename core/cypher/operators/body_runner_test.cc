@@ -76,7 +76,7 @@ class BodyDraw {
  public:
   explicit BodyDraw(uint64_t seed) : random_(seed) {}
 
-  Random& random() { return random_; }
+  Random& rng() { return random_; }
 
   std::string Graph() {
     std::vector<std::string> parts;
@@ -240,7 +240,7 @@ TEST(BodyRunnerTest, RandomBodiesHaveTheEffectOfOneRunForEachRow) {
   int failures = 0;
   for (uint64_t seed = first; seed <= last; ++seed) {
     BodyDraw draw(seed);
-    Random& random = draw.random();
+    Random& random = draw.rng();
     MemoryGraph graph = GraphOf(draw.Graph());
     if (random.Chance(1, 2)) graph.indexes.push_back({"by_k", "A", {"k"}});
     graph.suspend = random.Chance(1, 4);

@@ -51,7 +51,7 @@ bool IsOfHop(const graph::Relationship& relationship, ElementId from, std::optio
 
 size_t KnownBytes(const graph::Node& node) {
   size_t bytes = KnownBytes(node.properties);
-  for (const std::string& label : node.labels) bytes += sizeof(label) + label.size();
+  for (const std::string& label : node.labels) bytes += sizeof(std::string) + label.size();
   return bytes;
 }
 
