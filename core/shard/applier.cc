@@ -41,6 +41,35 @@ absl::StatusOr<Touched> TouchOfLogged(const v1::TxnPart& part) {
   return touched;
 }
 
+// A key that was rewritten after the start counts as newer (rule T12).
+absl::StatusOr<KeyVersions> LookUpPart(const env::KvReader& reader, ShardId shard,
+                                       const v1::ShardStateRecord& state, const v1::TxnId& txn,
+                                       const v1::TxnPart& part, const Touched& touched,
+                                       LookUpOptions options) {
+  const Timestamp start_ts(txn.start_ts());
+  options.skips_new_edges = state.has_prepared();
+  if (part.builds_keys()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest,
+                             NewestForeignKeyWrite(reader, shard, txn.session()));
+    options.keys_unchanged = newest <= start_ts;
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader, start_ts, touched, options));
+  if (!versions.newer.has_value()) {
+    GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
+                             RewrittenAfter(reader, shard, state, start_ts, touched));
+  }
+  return versions;
+}
+
+std::vector<ClientWrite> ClientWritesOf(const Touched& touched) {
+  std::vector<ClientWrite> writes;
+  writes.reserve(touched.writes.size());
+  for (const v1::TxnWrite* write : touched.writes) {
+    writes.push_back({write->key(), write->value(), write->tombstone(), write->create()});
+  }
+  return writes;
+}
+
 }  // namespace
 
 storage::SlotSet SlotsOf(const v1::ShardStateRecord& state) {
@@ -50,15 +79,6 @@ storage::SlotSet SlotsOf(const v1::ShardStateRecord& state) {
         {Slot(static_cast<uint16_t>(range.first())), Slot(static_cast<uint16_t>(range.last()))});
   }
   return storage::SlotSet(std::move(ranges));
-}
-
-void Applier::PutWrite(absl::string_view key, Timestamp ts, bool tombstone,
-                       absl::string_view value) {
-  if (tombstone) {
-    storage::PutTombstone(batch_, key, ts);
-  } else {
-    storage::PutVersion(batch_, key, ts, value);
-  }
 }
 
 void Applier::Refuse(v1::Verdict verdict, std::string message) {
@@ -215,17 +235,9 @@ absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& 
   GRAPHDB_ASSIGN_OR_RETURN(
       const EdgeChanges edges,
       EdgeChanges::Since(reader_, shard_, state_, start_ts, touched.StoredEdges()));
-  LookUpOptions options{.nodes = nodes_, .skips_new_edges = state_.has_prepared(), .edges = &edges};
-  if (part.builds_keys()) {
-    GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest,
-                             NewestForeignKeyWrite(reader_, shard_, txn.session()));
-    options.keys_unchanged = newest <= start_ts;
-  }
-  GRAPHDB_ASSIGN_OR_RETURN(KeyVersions versions, LookUpKeys(reader_, start_ts, touched, options));
-  if (!versions.newer.has_value()) {
-    GRAPHDB_ASSIGN_OR_RETURN(versions.newer,
-                             RewrittenAfter(reader_, shard_, state_, start_ts, touched));
-  }
+  GRAPHDB_ASSIGN_OR_RETURN(
+      KeyVersions versions,
+      LookUpPart(reader_, shard_, state_, txn, part, touched, {.nodes = nodes_, .edges = &edges}));
   if (versions.newer.has_value()) {
     result_->conflict_key = *std::move(versions.newer);
     Refuse(v1::VERDICT_CONFLICT, DescribeChange(reader_, result_->conflict_key, start_ts));
@@ -281,12 +293,7 @@ absl::Status Applier::Commit(const v1::OneShardCommit& commit) {
     notes_key_write_ = false;
     GRAPHDB_RETURN_IF_ERROR(NoteKeyBatch(reader_, shard_, txn.session(), commit_ts, batch_));
   }
-  std::vector<ClientWrite> writes;
-  writes.reserve(touched.writes.size());
-  for (const v1::TxnWrite* write : touched.writes) {
-    writes.push_back({write->key(), write->value(), write->tombstone(), write->create()});
-  }
-  GRAPHDB_RETURN_IF_ERROR(PutClientWrites(commit_ts, std::move(writes)));
+  GRAPHDB_RETURN_IF_ERROR(PutClientWrites(commit_ts, ClientWritesOf(touched)));
   PutDedupe(txn, commit_ts, commit.result());
   result_->verdict = v1::VERDICT_DONE;
   result_->commit_ts = commit_ts;

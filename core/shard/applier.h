@@ -73,7 +73,6 @@ class Applier {
   absl::Status UpdateIndexes(v1::ShardCommand::BodyCase kind);
   void Refuse(v1::Verdict verdict, std::string message);
 
-  void PutWrite(absl::string_view key, Timestamp ts, bool tombstone, absl::string_view value);
   void PutRecord(const v1::TxnId& txn, v1::TxnState state, Timestamp commit_ts,
                  const v1::TxnRecord* before);
   void PutDedupe(const v1::TxnId& txn, Timestamp commit_ts, const std::string& result);

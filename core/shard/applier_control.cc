@@ -204,6 +204,15 @@ void ControlCheck::CheckRun(const v1::IngestRun& run) const {
                 digest.cursor() == std::max(was.live().digest().cursor(), added.cursor()));
 }
 
+void PutWrite(env::KvBatch* batch, absl::string_view key, Timestamp ts, bool tombstone,
+              absl::string_view value) {
+  if (tombstone) {
+    storage::PutTombstone(batch, key, ts);
+  } else {
+    storage::PutVersion(batch, key, ts, value);
+  }
+}
+
 }  // namespace
 
 absl::Status Applier::Control(const v1::ShardControl& control) {
@@ -327,7 +336,7 @@ absl::StatusOr<bool> Applier::WriteImportedKeys(const v1::ImportKeys& request) {
   GRAPHDB_ASSIGN_OR_RETURN(auto writes, PlanKeyWrites(reader_, state_, request));
   if (!writes.has_value()) return false;
   for (const v1::KeyChange* const change : writes->changes) {
-    PutWrite(change->key(), Timestamp(request.timestamp()), !request.taken(),
+    PutWrite(batch_, change->key(), Timestamp(request.timestamp()), !request.taken(),
              EncodeHolder(ElementId(change->node())));
   }
   result_->duplicate_key_sets = std::move(writes->duplicate_sets);
@@ -385,7 +394,7 @@ absl::Status Applier::PutClientWrites(Timestamp ts, std::vector<ClientWrite> wri
 absl::Status Applier::PutClientWrite(Timestamp ts, const ClientWrite& write) {
   const auto [key, value, tombstone, adds] = write;
   if (adds) additions_.push_back(batch_->ops().size());
-  PutWrite(key, ts, tombstone, value);
+  PutWrite(batch_, key, ts, tombstone, value);
   GRAPHDB_RETURN_IF_ERROR(NoteClientWrite(key, ts, tombstone, adds));
   if (storage::IsUniqueKey(key)) {
     const bool notes = FeaturesOf(state_).sorted_builds && std::exchange(notes_key_write_, false);
