@@ -95,7 +95,7 @@ class TxnWatch {
   std::map<Entry, bool> stored_versions_;  // of the entries that were applied
   std::map<Timestamp, Txn> txns_;          // by start
   std::set<Rewrite> rewrites_;             // of this database
-  const std::shared_ptr<RewriteLog> rewrite_log_ = RewriteLog::OfRun();
+  std::shared_ptr<RewriteLog> rewrite_log_ = RewriteLog::OfRun();
 };
 
 }  // namespace graphdb::sim

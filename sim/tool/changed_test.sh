@@ -33,4 +33,4 @@ expect 0 "does not observe.*: $file\$" --changed HEAD --seeds 1..1
 # A new file has the features of its folder, and a test counts for nothing.
 git checkout -q .
 echo 'void Three() {}' | tee cluster/live/new.cc >cluster/live/new_test.cc
-expect 0 '^changed functions in core: 1; features: .*live' --changed HEAD --seconds 1
+expect 0 '^changed functions in core: 1; features: .*phase-switch' --changed HEAD --seconds 1
