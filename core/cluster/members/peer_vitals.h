@@ -19,6 +19,8 @@ class PeerVitals {
   explicit PeerVitals(env::Clock& clock) : clock_(clock) {}
 
   void Add(NodeId from, const v1::Vitals& vitals);
+  // The peer has returned to a program that sends none.
+  void Forget(NodeId peer) { peers_.erase(peer); }
 
   // The median over the peers of their longest recent sync time; zero if none has reported one.
   Duration TypicalSyncTime() const;

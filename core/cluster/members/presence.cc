@@ -8,6 +8,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/api/repair.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
 
 namespace graphdb::cluster {
@@ -84,8 +85,10 @@ v1::Presence Presence::Compose(NodeId to) const {
   presence.set_zone(options_.zone);
   presence.set_key_epoch(roster_.durable_key_epoch());
   presence.set_scrub_request(scrub_request_);
-  *presence.mutable_vitals() = own_vitals_;
-  presence.mutable_vitals()->set_unix_ms(static_cast<uint64_t>(env_.clock.WallUnixMilliseconds()));
+  if (shard::Features{options_.newest_version}.link_probes) {
+    v1::Vitals& vitals = *presence.mutable_vitals() = own_vitals_;
+    vitals.set_unix_ms(static_cast<uint64_t>(env_.clock.WallUnixMilliseconds()));
+  }
   if (damage_.ByteSizeLong() != 0) *presence.mutable_damage() = damage_;
   if (roster_.upgrade_hold().ByteSizeLong() != 0) {
     *presence.mutable_upgrade_hold() = roster_.upgrade_hold();
@@ -129,6 +132,7 @@ void Presence::OnPresence(NodeId from, StoreId store, const v1::Presence& presen
     env_.log.Log(env::LogLevel::kError, "cluster", OutdatedText(options_.peers[from.value()].name));
   }
   if (presence.has_vitals() && !IsOfCopy(from, presence)) vitals_.Add(from, presence.vitals());
+  if (!presence.has_vitals() && !GRAPHDB_MUTANT("rule-H4.forgets-vitals")) vitals_.Forget(from);
   said_[from] = {now, presence.disk_low(), presence.outdated(), store, presence.damage()};
   scrub_request_ = std::max(scrub_request_, presence.scrub_request());
   users_revision_ = std::max(users_revision_, presence.users_revision());
