@@ -72,6 +72,12 @@ V Arithmetic(C& c, const V* a) {
   return Fitting(c, kOp == '+' ? x + y : kOp == '-' ? x - y : x * y);
 }
 
+// As Java's Math.pow is specified.
+double ToThePower(double x, double y) {
+  const bool undefined = std::isnan(y) || (std::fabs(x) == 1 && std::isinf(y));
+  return undefined ? std::nan("") : std::pow(x, y);
+}
+
 template <char kOp>
 V OfFloats(C&, const V* a) {
   const double x = Flt(a[0]), y = Flt(a[1]);
@@ -80,7 +86,7 @@ V OfFloats(C&, const V* a) {
                   : kOp == '*' ? x * y
                   : kOp == '/' ? x / y
                   : kOp == '%' ? std::fmod(x, y)
-                               : std::pow(x, y));
+                               : ToThePower(x, y));
 }
 
 template <double (*kFunction)(double)>

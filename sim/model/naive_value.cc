@@ -41,6 +41,8 @@ std::optional<int> Comparable(const NaiveValue& a, const NaiveValue& b) {
     if (IsNan(a) || IsNan(b)) return std::nullopt;
     return ThreeWay(Exact(a), Exact(b));
   }
+  if (const auto list = BytesAsList(a); list && b.As<NaiveList>()) return Comparable(*list, b);
+  if (const auto list = BytesAsList(b); list && a.As<NaiveList>()) return Comparable(a, *list);
   if (a.held.index() != b.held.index()) return std::nullopt;
   if (const bool* x = a.As<bool>()) return ThreeWay(*x, *b.As<bool>());
   if (const std::string* x = a.As<std::string>()) return ThreeWay(*x, *b.As<std::string>());

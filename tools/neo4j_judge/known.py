@@ -72,6 +72,11 @@ def _lacks_its_second(a: Any, b: Any) -> bool:
             b.fields[:3] == [0, 0, -1] and a.fields == [0, 0, 0, b.fields[3]])
 
 
+def _close_beside_integers(a: Any, b: Any) -> bool:
+    """Tells whether rounding to the precision of an integer below 2^32 explains two sums."""
+    return isinstance(a, float) and isinstance(b, float) and abs(a - b) <= 2**-20
+
+
 def _close_as_float32(a: Any, b: Any) -> bool:
     return isinstance(a, float) and isinstance(b, float) and math.isclose(a, b, abs_tol=1e-6)
 
@@ -110,12 +115,16 @@ RULES = [
     Rule("Rounding", _ROWS, statement=r"9007199254740993.*percentile",
          cells=lambda a, b: None not in (a, b) and float(a) == float(b)),
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
+    Rule("Rounding", _ROWS, statement=r"(?=.*-214748364\d)(?=.*(sum|avg)\()",
+         cells=_close_beside_integers),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
     Rule("Overflow", _REFUSED, graphdb=r"abs\(\) overflows|sum\(\) needs more|result of / needs"),
     Rule("Overflow", _REFUSED, statement="epochSeconds: 9223372036854775807"),
     Rule("Overflow", _ROWS, statement=r"(?=.*9\.223372036854776e18)(?=.*9223372036854775807)"),
     Rule("Overflow", _ROWS, statement=r"toInteger|round\(", cells=_saturated),
+    Rule("Overflow", _ROWS, statement=r"point\.distance\(",
+         cells=lambda a, b: a == math.inf and isinstance(b, float) and 1e154 < b < math.inf),
     Rule("Overflow", _ACCEPTED, neo4j="^integer, .*, is too large"),
     Rule("Overflow", _ACCEPTED, neo4j="^long overflow",
          statement=r"(?=.*toInteger\w*\()(?=.*(Infinity|e300|e18|1e30))"),
@@ -140,6 +149,7 @@ RULES = [
          cells=operator.eq),
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
+    Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}"),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
@@ -171,6 +181,7 @@ RULES = [
     Rule(UNUSED_ARGUMENTS, _NEO4J_FAILS, neo4j="can not be stored in prop", statement=_SET_TWICE),
     Rule("Null arguments", _NEO4J_FAILS,
          neo4j=r"'range\(\)'.*NO_VALUE|^Invalid call sig.*NO_VALUE"),
+    Rule("Null arguments", _NEO4J_FAILS, neo4j="^Step argument", statement=r"range\(.*null"),
     Rule("Other arguments", _NEO4J_FAILS,
          neo4j="Expected an integer between -2147483648|`trimCharacterString`|not a valid token|"
                "^Unsupported unit: (DAY|Months|Days)$|^Unknown field: quarters"),

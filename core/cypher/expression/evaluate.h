@@ -34,4 +34,7 @@ absl::StatusOr<Datum> PropertyOf(const Datum& base, absl::string_view key, EvalC
 absl::StatusOr<const graph::Value*> StoredProperty(const Datum& element, absl::string_view key,
                                                    EvalContext& context);
 
+// The operator `^`. As in Java, 1 and -1 to the power of an infinity or of NaN give NaN.
+double Power(double base, double exponent);
+
 }  // namespace graphdb::cypher

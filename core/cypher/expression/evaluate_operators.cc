@@ -70,7 +70,7 @@ Datum FloatArithmetic(Op op, double a, double b) {
     case Op::kModulo:
       return Datum::Float(std::fmod(a, b));
     default:
-      return Datum::Float(std::pow(a, b));
+      return Datum::Float(Power(a, b));
   }
 }
 
@@ -208,6 +208,10 @@ Result PropertyOf(const Datum& base, absl::string_view key, EvalContext& context
   }
   GRAPHDB_ASSIGN_OR_RETURN(const graph::Value* stored, StoredProperty(base, key, context));
   return stored == nullptr ? Datum() : CopyOf(context, *stored);
+}
+
+double Power(double base, double exponent) {
+  return std::abs(base) == 1 && !std::isfinite(exponent) ? std::nan("") : std::pow(base, exponent);
 }
 
 }  // namespace graphdb::cypher

@@ -83,21 +83,21 @@ TEST_F(OperatorsTest, ALongListIsNotTestedAgainForEachNode) {
   EXPECT_EQ(Value("MATCH (n:P) WHERE n.id IN range(1001, 3000) RETURN count(n)"), "1000");
 }
 
-// Bytes equal the list of their values, so `<=` and `>=` hold between them, but `<` does not.
-TEST_F(OperatorsTest, AnInclusiveBoundFindsBothFormsOfBytes) {
+// The counts are those of Neo4j 5.26.
+TEST_F(OperatorsTest, ABoundOfBytesOrOfAListFindsBothForms) {
   MakePeople();
   options_.parameters["b"] = Datum::OfBytes("\x01");
   Run("CREATE (:P {id: $b}), (:P {id: [1]}), (:P {id: [0]})");
-  for (const auto& [condition, count] : {std::pair("n.id <= $b", "2"),
+  for (const auto& [condition, count] : {std::pair("n.id <= $b", "3"),
                                          {"n.id >= [1]", "2"},
                                          {"[1] <= n.id <= [1]", "2"},
-                                         {"[0] < n.id <= $b", "1"}}) {
+                                         {"[0] < n.id <= $b", "2"},
+                                         {"n.id < $b", "1"}}) {
     const std::string text = absl::StrCat("MATCH (n:P) WHERE ", condition, " RETURN count(n)");
     EXPECT_TRUE(HoldsAndIsGuarded("query.bound-has-both-forms", [&, expected = count] {
       return Value(text) == expected;
     })) << condition;
   }
-  EXPECT_EQ(Value("MATCH (n:P) WHERE n.id < $b RETURN count(n)"), "0");
 }
 
 TEST_F(OperatorsTest, AnIndexGivesTheFirstRowsOfAnOrder) {

@@ -58,17 +58,21 @@ struct Tail {
   // The ranges are disjoint.
   std::vector<graph::IndexRange> After(const graph::ValueList& equal) const {
     if (prefix.has_value()) return {graph::PrefixRange(equal, *prefix)};
-    std::vector<graph::IndexRange> ranges = {graph::BoundedRange(equal, lower, upper)};
-    // The two forms of bytes have no order, but `<=` and `>=` hold between equal values.
-    for (const std::optional<graph::IndexBound>* const bound : {&lower, &upper}) {
-      if (!bound->has_value() || !(*bound)->inclusive) continue;
-      std::optional<graph::Value> other = OtherForm((*bound)->value);
-      if (!other.has_value() || GRAPHDB_MUTANT("query.bound-has-both-forms")) continue;
-      graph::ValueList values = equal;
-      values.push_back(*std::move(other));
-      ranges.push_back(graph::EqualRange(values));
+    const auto is_sequence = [](const std::optional<graph::IndexBound>& bound) {
+      return !bound.has_value() || bound->value.is_list() || bound->value.is_bytes();
+    };
+    if (!(lower || upper) || !is_sequence(lower) || !is_sequence(upper) ||
+        GRAPHDB_MUTANT("query.bound-has-both-forms")) {
+      return {graph::BoundedRange(equal, lower, upper)};
     }
-    return ranges.size() == 1 ? ranges : graph::Normalize(std::move(ranges));
+    // Bytes compare with lists, but only a bound of bytes narrows their range.
+    const auto of_bytes = [](const std::optional<graph::IndexBound>& bound) {
+      return bound.has_value() && bound->value.is_bytes() ? bound : std::nullopt;
+    };
+    const graph::IndexBound first_list{graph::Value::List({})};
+    const graph::IndexBound first_bytes{graph::Value::OfBytes({})};
+    return {graph::BoundedRange(equal, first_list, std::nullopt),
+            graph::BoundedRange(equal, of_bytes(lower).value_or(first_bytes), of_bytes(upper))};
   }
 };
 

@@ -110,6 +110,8 @@ std::optional<int> ComparableOrder(const Datum& a, const Datum& b) {
     if (IsNan(a) || IsNan(b)) return std::nullopt;
     return CompareNumbers(a, b);
   }
+  if (a.is_bytes() && b.is_list()) return CompareLists(ListOfBytes(a.bytes()), b.list());
+  if (a.is_list() && b.is_bytes()) return CompareLists(a.list(), ListOfBytes(b.bytes()));
   if (a.kind() != b.kind()) return std::nullopt;
   switch (a.kind()) {
     case Datum::Kind::kBoolean:

@@ -34,7 +34,7 @@ Ternary Compare(Comparison op, const Datum& a, const Datum& b);
 int OrderCompare(const Datum& a, const Datum& b);
 void AppendGroupKey(const Datum& datum, std::string& out);
 
-// Bytes are equal to the list of their signed values.
+// Bytes compare with a list as the list of their signed values does.
 DatumList ListOfBytes(const std::string& bytes);
 std::optional<std::string> BytesOfList(const DatumList& items);
 

@@ -138,7 +138,7 @@ Column FloatArithmetic(Op op, const Column& left, const Column& right, size_t ro
     case Op::kModulo:
       return by([](double a, double b) { return std::fmod(a, b); });
     default:
-      return by([](double a, double b) { return std::pow(a, b); });
+      return by([](double a, double b) { return Power(a, b); });
   }
 }
 
