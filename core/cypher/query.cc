@@ -109,6 +109,7 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->scanned_nodes_ = static_cast<uint64_t>(needs.scanned_nodes);
   plan->covers_other_plans_ = analysis.reads_repeat && !needs.ordered_search;
   plan->may_end_early_ = needs.may_end_early;
+  plan->scans_image_ = needs.scans_image;
   plan->reads_relationship_properties_ = needs.relationship_properties;
   int lines = 0;
   Number(*plan->root_, &lines);

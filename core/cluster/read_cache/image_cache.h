@@ -54,6 +54,10 @@ class ImageCache {
 
   // Null if the statement had better read the shards.
   Task<image::ImageRef> Open(Timestamp ts, Need need, TimeLimit limit, Experience* experience);
+  // A copy of `image` that only the caller uses.
+  txn::AsyncOr<image::ImageRef> WithChanges(image::ImageRef image, Pages changes) const {
+    return ApplyChanges(context_, std::move(image), std::move(changes));
+  }
   void Count(const Experience& experience);
   Instant Now() const { return context_.env.clock.Monotonic(); }
   // It changes when an image has been loaded, completed or brought back into use.

@@ -6,8 +6,18 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
+#include "core/cluster/read_cache/own_writes.h"
 
 namespace graphdb::cluster::read_cache {
+namespace {
+
+// A transaction may have written this many keys, and one more for so many reads that are saved.
+constexpr Threshold kOwnWritesMin{"image-own-writes", 16};
+constexpr uint64_t kReadsPerOwnWrite = 16;
+constexpr uint64_t kOwnWritesMax = 2'000;  // They are listed on the event loop.
+
+}  // namespace
 
 Task<bool> ImageChoice::Begin() {
   const uint64_t expected =
@@ -48,21 +58,39 @@ std::string ImageChoice::Remark() const {
 }
 
 Task<bool> ImageChoice::Take(uint64_t reads) {
+  std::optional<Pages> own_writes;
+  if (transaction_.has_writes() && !GRAPHDB_MUTANT("rule-R3.own-writes")) {
+    const uint64_t most = kOwnWritesMin() + reads / kReadsPerOwnWrite;
+    own_writes = OwnWritesOf(transaction_, std::min(most, kOwnWritesMax));
+    if (!own_writes) co_return Refuse("the transaction has written much, or has deleted a node");
+  }
   // EXPLAIN reads nothing, so it needs only the statistics.
   image::ImageRef image = cache_.newest();
   const ImageCache::Need need{reads, for_shards_.matches_relationships()};
-  if (!for_shards_.explain()) image = co_await cache_.Open(ts_, need, limit_, &experience_);
+  if (!for_shards_.explain()) {
+    image = co_await cache_.Open(transaction_.start_ts(), need, limit_, &experience_);
+  }
   generation_at_last_try_ = cache_.generation();
+  if (image != nullptr && own_writes.has_value() && !for_shards_.explain()) {
+    GRAPHDB_COVER("statement.image_with_own_writes");
+    image =
+        (co_await cache_.WithChanges(std::move(image), *std::move(own_writes))).value_or(nullptr);
+  }
   if (image == nullptr) co_return false;
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan = plan_for_image_(*image);
   if (!plan.ok() || ((*plan)->Exceeds(*image) && !GRAPHDB_MUTANT("rule-R3.relationship-values"))) {
     GRAPHDB_COVER("statement.exceeds_image");
-    experience_.lack = "it lacks the properties of relationships";
-    co_return false;
+    co_return Refuse("it lacks the properties of relationships");
   }
+  if (!may_scan_ && (*plan)->scans_image()) co_return Refuse("a scan of it could not be validated");
   image_ = std::move(image);
   plan_ = *std::move(plan);
   co_return true;
+}
+
+bool ImageChoice::Refuse(std::string why) {
+  experience_.lack = std::move(why);
+  return false;
 }
 
 }  // namespace graphdb::cluster::read_cache

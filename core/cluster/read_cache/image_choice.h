@@ -25,14 +25,16 @@ using PlanForImage =
 
 class ImageChoice {
  public:
-  // The arguments outlive it. `plan` is the one for the shards, and may use an image.
+  // The arguments outlive it. `plan` is the one for the shards, and may use an image. Unless it
+  // `may_scan`, it takes no image on which the statement would read all nodes of a label.
   ImageChoice(ImageCache& cache, const PlanForImage& plan_for_image, const cypher::Plan& plan,
-              Timestamp ts, Instant deadline)
+              const txn::GraphTransaction& transaction, Instant deadline, bool may_scan)
       : cache_(cache),
         plan_for_image_(plan_for_image),
         for_shards_(plan),
-        ts_(ts),
-        limit_{cache.Now(), deadline} {}
+        transaction_(transaction),
+        limit_{cache.Now(), deadline},
+        may_scan_(may_scan) {}
 
   // Each returns true if it has taken an image.
   Task<bool> Begin();
@@ -43,18 +45,21 @@ class ImageChoice {
   // For PROFILE: whether it waited for the cache or had to do without it. Empty if neither.
   std::string Remark() const;
 
-  // Both are null without an image.
+  // Both are null without an image. The image has the writes of the transaction.
   const image::ImageRef& image() const { return image_; }
   const std::shared_ptr<const cypher::Plan>& plan() const { return plan_; }
 
  private:
   Task<bool> Take(uint64_t reads);
+  // Returns false.
+  bool Refuse(std::string why);
 
   ImageCache& cache_;
   const PlanForImage& plan_for_image_;
   const cypher::Plan& for_shards_;
-  const Timestamp ts_;
+  const txn::GraphTransaction& transaction_;
   const ImageCache::TimeLimit limit_;
+  const bool may_scan_;
   uint64_t reads_ = 0;
   uint64_t generation_at_last_try_ = 0;
   uint64_t reads_at_last_try_ = 0;

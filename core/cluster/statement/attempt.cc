@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/cluster/statement/memory_queue.h"
 #include "core/cluster/statement/query_error.h"
 #include "core/cypher/api/datum_proto.h"
@@ -14,6 +16,9 @@
 
 namespace graphdb::cluster::statement {
 namespace {
+
+// txn.visits_max: a statement that can be repeated on the shards lists no more than this.
+constexpr Threshold kVisitsMax{"visits", 16'384};
 
 // Protobuf's default limit of 100 levels is too low for the values that a statement may return:
 // each map takes three, and a node adds the nesting of its properties.
@@ -51,6 +56,7 @@ class DropRows final : public cypher::RowSink {
 // Makes the reads of a statement that has used an image (rule R3).
 Task<v1::ClientResponse> RepeatOnShards(Statement& step, InputsRef inputs,
                                         txn::GraphTransaction& transaction) {
+  GRAPHDB_COVER("statement.repeated_on_shards");
   StatementHost host(step, inputs);
   const auto graph = Adapt(step, transaction, host.large_read());
   DropRows rows;
@@ -120,40 +126,72 @@ txn::AsyncOr<std::string> Attempt::ExecuteWithMemory(txn::GraphTransaction& tran
   }
 }
 
-// What is read from an image cannot be validated, and lacks the transaction's own writes. So a
-// transaction that may write has to be able to make those reads later.
+// A transaction that validates its reads relies on the visits of the statement. They cannot express
+// a scan, so that needs a repetition on the shards.
 bool Attempt::MayReadImage(const Images& images, const txn::GraphTransaction& transaction) const {
   if (transaction.reads_the_past()) return false;
   if (!transaction.validates_reads()) return true;
-  return images.deferred->HasRoomFor(host_.inputs()->request_bytes) && plan_.covers_other_plans() &&
-         (!transaction.has_writes() || GRAPHDB_MUTANT("rule-R3.own-writes"));
+  return images.deferred->HasRoomFor(host_.inputs()->request_bytes) &&
+         (MayRepeatOnShards(transaction) || plan_.scanned_nodes() == 0);
+}
+
+bool Attempt::MayRepeatOnShards(const txn::GraphTransaction& transaction) const {
+  return plan_.covers_other_plans() && !transaction.has_writes();
 }
 
 txn::AsyncOr<std::string> Attempt::ChooseAndExecute(txn::GraphTransaction& transaction) {
   if (!means_.images.has_value() || !MayReadImage(*means_.images, transaction)) {
-    co_return co_await Execute(transaction, nullptr);
+    co_return co_await Execute(transaction, nullptr, nullptr);
   }
   const Images& images = *means_.images;
   const Instant deadline = statement_.control()->deadline.value_or(images.cache.Now());
-  read_cache::ImageChoice choice(images.cache, images.plan_for_image, plan_, transaction.start_ts(),
-                                 deadline);
+  const bool validates = transaction.validates_reads();
+  const bool may_repeat = MayRepeatOnShards(transaction);
+  read_cache::ImageChoice choice(images.cache, images.plan_for_image, plan_, transaction, deadline,
+                                 /*may_scan=*/!validates || may_repeat);
+  const txn::TransactionLimits& limits = host_.inputs()->services.transactions.limits();
+  cypher::Visits visits(may_repeat ? kVisitsMax() : limits.read_keys_max + limits.read_ranges_max,
+                        /*drops_repeats=*/!may_repeat);
+  cypher::Visits* const noted = validates ? &visits : nullptr;
   const bool began_on_image = co_await choice.Begin();
-  absl::StatusOr<std::string> stored = co_await Execute(transaction, &choice);
+  absl::StatusOr<std::string> stored = co_await Execute(transaction, &choice, noted);
   co_await statement_.ToLoop();
-  if (!began_on_image && choice.image() != nullptr) stored = co_await Execute(transaction, &choice);
+  if (!began_on_image && choice.image() != nullptr) {
+    stored = co_await Execute(transaction, &choice, noted);
+  }
   co_await statement_.ToLoop();
   choice.End();
-  if (transaction.validates_reads() && choice.image() != nullptr) {
-    auto read = [inputs = host_.inputs()](Statement& step, txn::GraphTransaction& later) {
-      return RepeatOnShards(step, inputs, later);
-    };
-    images.deferred->Add(std::move(read), host_.inputs()->request_bytes);
+  if (validates && choice.image() != nullptr) {
+    const absl::Status status = co_await ValidateLater(transaction, std::move(visits));
+    if (!status.ok()) co_return status;
   }
   co_return stored;
 }
 
+Task<absl::Status> Attempt::ValidateLater(txn::GraphTransaction& transaction,
+                                          cypher::Visits visits) {
+  DeferredReads& deferred = *means_.images->deferred;
+  if (visits.complete() && transaction.has_writes()) {
+    if (GRAPHDB_MUTANT("rule-R3.visits-after-writes")) co_return absl::OkStatus();
+    co_return co_await transaction.NoteVisited(std::move(visits).Take());
+  }
+  if (visits.complete()) {
+    deferred.AddVisits(std::move(visits));
+  } else if (MayRepeatOnShards(transaction)) {
+    auto read = [inputs = host_.inputs()](Statement& step, txn::GraphTransaction& later) {
+      return RepeatOnShards(step, inputs, later);
+    };
+    deferred.Add(std::move(read), host_.inputs()->request_bytes);
+  } else {
+    co_return absl::ResourceExhaustedError(
+        "limit txn.read_keys_max is exceeded; use a read-only transaction, or smaller ones");
+  }
+  co_return absl::OkStatus();
+}
+
 txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
-                                           read_cache::ImageChoice* choice) {
+                                           read_cache::ImageChoice* choice,
+                                           cypher::Visits* visits) {
   const StatementInputs& inputs = *host_.inputs();
   ResultStream& results = host_.results();
   const bool on_image = choice != nullptr && choice->image() != nullptr;
@@ -169,6 +207,7 @@ txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
                            std::move(after_reads));
   cypher::ExecuteOptions options = host_.BeginExecution();
   if (on_image) options.image = choice->image();
+  if (on_image) options.visits = visits;
   std::unique_ptr<cypher::SchemaCommands> schema;
   std::unique_ptr<cypher::TransactionCommands> transactions;
   if (const Commands* const commands = means_.commands.get()) {
@@ -180,7 +219,7 @@ txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
   }
   results.Restart(inputs.plan_as_profile ? plan_.explained().columns : plan_.columns());
   ReturnedNodes returned(results);
-  const bool lists_nodes = on_image && transaction.validates_reads() && !plan_.is_repeatable();
+  const bool lists_nodes = on_image && visits != nullptr && !plan_.is_repeatable();
   cypher::RowSink& sink = lists_nodes ? static_cast<cypher::RowSink&>(returned) : results;
   if (may_block || (!plan_.is_system() && statement_.is_expected_at_gate())) {
     co_await statement_.ToWorker();
@@ -189,7 +228,9 @@ txn::AsyncOr<std::string> Attempt::Execute(txn::GraphTransaction& transaction,
   const std::shared_ptr<const cypher::Plan>& plan = on_image ? choice->plan() : inputs.plan;
   absl::StatusOr<cypher::QuerySummary> summary =
       co_await cypher::Execute(plan, inputs.parameters, *graph, sink, std::move(options));
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));
+  if (lists_nodes && !visits->complete()) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await returned.ReadFrom(*graph));
+  }
   // A read whose rows are discarded has them, too.
   host_.notifications().AppendTo(plan_.text(), &results.tail());
   GRAPHDB_CO_RETURN_IF_ERROR(summary.status());

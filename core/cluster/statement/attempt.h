@@ -49,10 +49,14 @@ class Attempt {
  private:
   txn::AsyncOr<std::string> ExecuteWithMemory(txn::GraphTransaction& transaction);
   bool MayReadImage(const Images& images, const txn::GraphTransaction& transaction) const;
-  // These two may end on a worker. `choice` is null if the statement cannot use an image.
+  bool MayRepeatOnShards(const txn::GraphTransaction& transaction) const;
+  // These two may end on a worker. `choice` is null if the statement cannot use an image, and
+  // `visits` is null unless the reads of an image have to be validated.
   txn::AsyncOr<std::string> ChooseAndExecute(txn::GraphTransaction& transaction);
   txn::AsyncOr<std::string> Execute(txn::GraphTransaction& transaction,
-                                    read_cache::ImageChoice* choice);
+                                    read_cache::ImageChoice* choice, cypher::Visits* visits);
+  // Makes sure that a commit with writes validates what was read of the image (rule R3).
+  Task<absl::Status> ValidateLater(txn::GraphTransaction& transaction, cypher::Visits visits);
 
   StatementHost& host_;
   Statement& statement_;

@@ -3,16 +3,24 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/cluster/statement/query_error.h"
 
 namespace graphdb::cluster::statement {
 namespace {
 
 constexpr size_t kMemoryPerByte = 32;  // of a plan or of decoded parameters
+constexpr size_t kEmptyVisitsBytes = 8;
 constexpr Threshold kNodesPerRead{"deferred-read-nodes", 1024};
+
+Task<v1::ClientResponse> NoteVisits(txn::GraphTransaction& transaction, txn::Visited visited) {
+  const absl::Status status = co_await transaction.NoteVisited(std::move(visited));
+  v1::ClientResponse response;
+  if (!status.ok()) response = QueryError(status, "");
+  co_return response;
+}
 
 }  // namespace
 
@@ -22,12 +30,21 @@ void DeferredReads::Add(Read read, size_t bytes) {
   bytes_ += bytes;
 }
 
-Task<v1::ClientResponse> DeferredReads::RepeatAll(Statement& step,
-                                                  txn::GraphTransaction& transaction) {
+void DeferredReads::AddVisits(cypher::Visits visits) {
+  if (GRAPHDB_MUTANT("rule-R3.visits-before-writes")) return;
+  // Even a statement without visits takes some memory.
+  bytes_ += visits.MemoryBytes() / kMemoryPerByte + kEmptyVisitsBytes;
+  reads_.emplace_back(
+      [visited = std::move(visits).Take()](Statement&, txn::GraphTransaction& later) mutable {
+        return NoteVisits(later, std::move(visited));
+      });
+}
+
+Task<v1::ClientResponse> DeferredReads::MakeAll(Statement& step,
+                                                txn::GraphTransaction& transaction) {
   std::vector<Read> reads = std::exchange(reads_, {});
   bytes_ = 0;
   for (Read& read : reads) {
-    GRAPHDB_COVER("statement.repeated_on_shards");
     v1::ClientResponse response = co_await read(step, transaction);
     if (response.error().code() != 0) co_return response;
   }

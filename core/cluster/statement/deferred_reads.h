@@ -2,7 +2,8 @@
 // shards (rule R3).
 //
 // Most such transactions never write, and then nothing needs to be validated. Before the first step
-// that may write, each statement is repeated on the shards, which records what it depends on.
+// that may write, the transaction learns what each statement has visited. One whose visits are not
+// known is repeated on the shards, which records what it depends on.
 //
 // Deterministic thread only, except where noted.
 #pragma once
@@ -15,12 +16,14 @@
 #include "core/base/threshold.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cypher/api/query.h"
+#include "core/cypher/api/visits.h"
 #include "core/txn/client/graph_transaction.h"
 #include "proto/client.pb.h"
 
 namespace graphdb::cluster::statement {
 
 // txn.deferred_bytes_max: of the texts and encoded parameters of one transaction's statements.
+// Visits count with a thirty-second of their memory.
 inline constexpr Threshold kDeferredBytesMax{"deferred-bytes", 64u << 10};
 
 class DeferredReads {
@@ -30,7 +33,8 @@ class DeferredReads {
 
   bool HasRoomFor(size_t bytes) const { return bytes_ + bytes <= kDeferredBytesMax(); }
   void Add(Read read, size_t bytes);
-  Task<v1::ClientResponse> RepeatAll(Statement& step, txn::GraphTransaction& transaction);
+  void AddVisits(cypher::Visits visits);
+  Task<v1::ClientResponse> MakeAll(Statement& step, txn::GraphTransaction& transaction);
   size_t MemoryBytes() const;
 
  private:

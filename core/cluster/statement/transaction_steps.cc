@@ -51,7 +51,7 @@ Task<v1::ClientResponse> TransactionSteps::Begin(Statement& step, uint64_t shape
   shape_ = shape;
   contended_ = interactive_ != nullptr && interactive_->IsContended(shape, step.may_write());
   if (!step.may_write() && !contended_) co_return v1::ClientResponse();
-  co_return co_await deferred_.RepeatAll(step, transaction());
+  co_return co_await deferred_.MakeAll(step, transaction());
 }
 
 void TransactionSteps::End() {

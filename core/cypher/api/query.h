@@ -56,6 +56,7 @@ namespace graphdb::cypher {
 
 class PlanNode;
 class ProcedureRegistry;
+class Visits;
 struct Statement;
 
 // What a statement changed. The names are those of v1::QueryCounters.
@@ -112,6 +113,8 @@ class Plan {
   uint64_t scanned_nodes() const { return scanned_nodes_; }
   bool may_end_early() const { return may_end_early_; }  // a LIMIT may stop each such search
   bool matches_relationships() const { return matches_relationships_; }
+  // This plan for an image reads all nodes of a label, which Visits cannot express.
+  bool scans_image() const { return scans_image_; }
   // Whether this plan for an image needs more than `image` holds.
   bool Exceeds(const image::GraphImage& image) const;
   // It calls a built-in procedure, which plans statements of its own (ExecuteOptions::catalog).
@@ -148,6 +151,7 @@ class Plan {
   bool may_use_image_ = false;
   bool covers_other_plans_ = false;
   bool may_end_early_ = false;
+  bool scans_image_ = false;
   bool matches_relationships_ = false;
   bool reads_relationship_properties_ = false;
   uint64_t scanned_nodes_ = 0;
@@ -200,6 +204,7 @@ struct ExecuteOptions {
   ExecutionHost* host = nullptr;  // null: one with the defaults
   // The graph as of the transaction's timestamp. Required exactly if the plan is for an image.
   std::shared_ptr<const image::GraphImage> image;
+  Visits* visits = nullptr;     // if set, it learns what is read of the image
   SpillSpace* spill = nullptr;  // null: all rows stay in memory
   // What the values that expressions build for one row may take together.
   size_t building_bytes_max = SIZE_MAX;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/value_size.h"
@@ -132,6 +133,9 @@ absl::Status NeedsRecord(EvalContext& context, const NodeRef& node) {
 
 std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeRecord& node) {
   if (context.image == nullptr || node.fetched) return std::nullopt;
+  if (context.visits != nullptr && !GRAPHDB_MUTANT("rule-R3.visits-nodes")) {
+    context.visits->AddNode(node.node.id);
+  }
   const image::Number number =
       node.number != image::kNoNumber ? node.number : context.image->Find(node.node.id);
   return number == image::kNoNumber ? std::nullopt : std::optional(number);

@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/cypher/api/execution_host.h"
+#include "core/cypher/api/visits.h"
 #include "core/cypher/expression/signature.h"
 #include "core/cypher/value/datum.h"
 #include "core/cypher/value/limits.h"
@@ -45,6 +46,7 @@ struct EvalContext {
   absl::Status (*interrupt)(void* owner) = nullptr;
   // If set, it answers for the nodes that are not fetched.
   const image::GraphImage* image = nullptr;
+  Visits* visits = nullptr;  // as in ExecuteOptions
   // Records that were asked for something nobody has fetched yet. Null if records are shared with
   // other threads, so that none may be fetched.
   std::vector<NodeRef>* wanted = nullptr;
@@ -124,7 +126,8 @@ absl::Status NeedsRecord(EvalContext& context, const NodeRef& node);
 // The status of an evaluation that is to be repeated on a worker.
 absl::Status Postponed();
 bool IsNeedsFetch(const absl::Status& status);
-// The number of a node that is not fetched in EvalContext::image. Unset without an image.
+// The number of a node that is not fetched in EvalContext::image, which counts as a visit of the
+// node. Unset without an image.
 std::optional<uint32_t> NumberInImage(const EvalContext& context, const NodeRecord& node);
 
 using FunctionBody = absl::StatusOr<Datum> (*)(EvalContext& context, const Datum* args,

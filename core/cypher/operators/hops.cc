@@ -6,6 +6,7 @@
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/cypher/operators/hop_visits.h"
 #include "core/cypher/operators/image_hop.h"
 
 namespace graphdb::cypher {
@@ -127,11 +128,13 @@ absl::StatusOr<bool> Adjacency::ReadImage(const std::vector<ElementId>& ids,
                                           txn::ExpandCursor& cursor, Block& block, size_t* total) {
   const image::GraphImage& image = *context_.image();
   const ImageHop hop(image, direction_, types_, {});
+  HopVisits visits(context_, direction_, types_, {.properties = use_ == Use::kFull});
   const size_t page_end = cursor.given + kBatchesPerRead * context_.limits().batch_rows;
   size_t bytes = block.charge.bytes() == 0 ? ids.size() * kListBytes : 0;
   cursor.more = false;
   for (size_t i = 0; i < ids.size(); ++i) {
     const image::Number from = image.Find(ids[i]);
+    if (cursor.given == 0) visits.Add(from);
     size_t before = 0;  // entries in the node's earlier lists
     for (size_t k = 0; k < hop.lists().size() && from != image::kNoNumber; ++k) {
       const image::Neighbors list = hop.lists()[k].adjacency->Of(from);

@@ -12,6 +12,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/cypher/operators/hop_visits.h"
 #include "core/cypher/operators/hops.h"
 #include "core/cypher/operators/image_hop.h"
 #include "core/cypher/operators/intersection.h"
@@ -100,9 +101,13 @@ class ImageHopOperator : public ColumnOperator {
         hop_(image_, plan.direction, plan.types, plan.end_labels),
         used_(image_.relationships),
         input_(plan.OpenChild(context)),
-        held_(context) {
+        held_(context),
+        visits_(context, plan.direction, plan.types,
+                {.ends = !plan.end_labels.empty(), .properties = plan.use == Use::kFull}) {
     if (plan.meeting.has_value()) {
       meeting_.emplace(ImageHop(image_, plan.meeting->direction, plan.meeting->types, {}));
+      meeting_visits_.emplace(context, plan.meeting->direction, plan.meeting->types,
+                              HopVisits::Reads());
     }
   }
 
@@ -161,12 +166,19 @@ class ImageHopOperator : public ColumnOperator {
       GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(from.At(row)));
     }
     from_ = NodesOf(from, rows_.rows, image_);
-    if (meeting_.has_value()) far_ = NodesOf(rows_[plan_.meeting->slot], rows_.rows, image_);
-    if (!plan_.into) return absl::OkStatus();
+    if (meeting_.has_value()) {
+      far_ = NodesOf(rows_[plan_.meeting->slot], rows_.rows, image_);
+      if (!GRAPHDB_MUTANT("rule-R3.visits-anchors")) meeting_visits_->AddRows(far_);
+    }
+    if (!plan_.into) {
+      visits_.AddRows(from_);
+      return absl::OkStatus();
+    }
     far_ = NodesOf(rows_[plan_.to_slot], rows_.rows, image_);
     for (size_t row = 0; row < rows_.rows; ++row) {
       if (far_[row] == kNoNumber) from_[row] = kNoNumber;
     }
+    visits_.AddRows(from_, far_);
     DropUnconnected();
     return absl::OkStatus();
   }
@@ -198,7 +210,9 @@ class ImageHopOperator : public ColumnOperator {
 
   const std::unique_ptr<Operator> input_;
   MemoryCharge held_;  // of rows_
+  HopVisits visits_;
   std::optional<Intersection> meeting_;
+  std::optional<HopVisits> meeting_visits_;
   std::optional<Intersection> marks_[2];  // from the start and from the end
 };
 

@@ -19,7 +19,9 @@ class ImageScan : public ColumnOperator {
       : ColumnOperator(context),
         plan_(plan),
         image_(*context.image()),
-        passes_(image_.nodes.SetsWith(plan.labels)) {}
+        passes_(image_.nodes.SetsWith(plan.labels)) {
+    if (context.visits() != nullptr) context.visits()->GiveUp();
+  }
 
   txn::AsyncOr<bool> NextColumns(Columns* out) override {
     const size_t room = context_.limits().batch_rows;

@@ -154,7 +154,7 @@ struct ImageScanNode : PlanNode {
   std::vector<std::string> labels;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PARALLELISM(kWhole)
-  GRAPHDB_PLAIN_ACCESS
+  GraphAccess graph_access() const override { return {.scans_image = true}; }
 };
 
 // One hop through the adjacency lists of the image.

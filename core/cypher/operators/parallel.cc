@@ -75,6 +75,7 @@ class RangeTask : public ParallelTask, private ExecutionHost {
       : statement_(statement),
         others_bytes_(statement.memory_used() - whole.bytes()),
         reserved_(statement),
+        visits_(statement.visits() ? std::optional(statement.visits()->NewPart()) : std::nullopt),
         context_(statement, Options()),
         part_(whole.NewPart(context_)),
         run_(Run(OpenOnRange(context_, plan, wave, begin, end))),
@@ -98,6 +99,9 @@ class RangeTask : public ParallelTask, private ExecutionHost {
   Task<absl::Status> JoinInto(RowConsumer& whole) {
     statement_.AddProfile(context_);
     for (const auto& [text, one] : notifications_) statement_.host().Notify(one);
+    if (statement_.visits() != nullptr && !GRAPHDB_MUTANT("rule-R3.visits-of-tasks")) {
+      statement_.visits()->Join(*std::move(visits_));
+    }
     reserved_.Clear();
     return whole.Join(*part_);
   }
@@ -118,6 +122,7 @@ class RangeTask : public ParallelTask, private ExecutionHost {
     options.limits.yield_rows = UINT32_MAX;
     options.building_bytes_max = kStepBytesMax();
     options.image = given.image;
+    options.visits = visits_.has_value() ? &*visits_ : nullptr;
     options.host = this;
     options.unix_ms = given.unix_ms;
     options.transaction_unix_ms = given.transaction_unix_ms;
@@ -156,6 +161,7 @@ class RangeTask : public ParallelTask, private ExecutionHost {
   ExecutionContext& statement_;
   const size_t others_bytes_;  // of the statement, without the consumer and its tasks
   MemoryCharge reserved_;      // at the statement
+  std::optional<Visits> visits_;
   ExecutionContext context_;
   const std::unique_ptr<RowConsumer> part_;
   std::optional<absl::Status> status_;

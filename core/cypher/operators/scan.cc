@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/operators/nodes.h"
@@ -144,6 +145,9 @@ class NodeById : public Operator {
       rows.push_back(row_);
     }
     for (size_t i = 0; i < ids.size() && context_.image() != nullptr; ++i) {
+      if (context_.visits() != nullptr && !GRAPHDB_MUTANT("rule-R3.visits-ids")) {
+        context_.visits()->AddNode(ids[i]);
+      }
       if (context_.image()->Find(ids[i]) == image::kNoNumber) continue;
       out->Add(rows_.row(rows[i]))[plan_.slot] = Datum::Node(context_.NodeById(ids[i]));
     }

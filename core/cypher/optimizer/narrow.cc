@@ -29,6 +29,7 @@ GraphNeeds NeedsOf(const PlanNode& root) {
     }
     for (const PlanPtr& child : node->children) open.emplace_back(child.get(), may_stop);
     const GraphAccess access = node->graph_access();
+    if (access.scans_image) needs.scans_image = true;
     if (access.ordered_search) needs.ordered_search = true;
     if (access.relationship_properties) needs.relationship_properties = true;
     if (access.scans) {

@@ -43,6 +43,7 @@ struct GraphNeeds {
   bool may_end_early = false;  // as Plan::may_end_early
   bool relationship_properties = false;
   bool ordered_search = false;
+  bool scans_image = false;
 };
 GraphNeeds NeedsOf(const PlanNode& root);
 

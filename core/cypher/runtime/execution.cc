@@ -103,6 +103,7 @@ ExecutionContext::ExecutionContext(txn::GraphTransaction& transaction, const Dat
   eval_.transaction_unix_ms = options_.transaction_unix_ms.value_or(options_.unix_ms);
   eval_.host = options_.host;
   eval_.image = options_.image.get();
+  eval_.visits = options_.visits;
   eval_.wanted = &wanted_;
   eval_.owner = this;
   eval_.unfetched = [](void* owner, ElementId id) {
@@ -390,7 +391,8 @@ absl::Status ExecutionContext::MakeRoom(size_t kept, size_t building) {
     const size_t most = options_.limits.memory_bytes_max;
     const size_t used = memory_used_ - static_cast<size_t>(std::max<int64_t>(grown_bytes_, 0));
     if (used > most || kept > most - used) return OutOfMemory();
-    return host().HoldMemory(memory_used_ + kept + building + spilled.buffer_bytes);
+    const size_t visited = visits() != nullptr ? visits()->MemoryBytes() : 0;
+    return host().HoldMemory(memory_used_ + kept + building + spilled.buffer_bytes + visited);
   };
   absl::Status status = hold();
   if (status.ok() || cache_bytes_ == 0) return status;

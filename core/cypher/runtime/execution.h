@@ -140,6 +140,10 @@ class ExecutionContext {
 
   // Null if the plan reads the graph from the shards.
   const image::GraphImage* image() const { return options_.image.get(); }
+  // Null unless the reads of the image are still being listed.
+  Visits* visits() const {
+    return options_.visits != nullptr && options_.visits->complete() ? options_.visits : nullptr;
+  }
   // For one call, which PROFILE counts.
   txn::GraphTransaction& transaction() {
     GRAPHDB_CHECK(eval_.wanted != nullptr) << "a parallel task has no transaction";

@@ -64,6 +64,7 @@ struct GraphAccess {
   double scanned_nodes = 0;              // an estimate, if it scans
   bool ordered_search = false;           // it reads only as much of an index as is asked for
   bool relationship_properties = false;  // of the relationships that it follows
+  bool scans_image = false;
 };
 
 class PlanNode {

@@ -145,7 +145,29 @@ AsyncOr<bool> DistributedTransaction::Expand(ExpandSpec spec, RelationshipSink s
   return ExpandIn(view_, std::move(spec), std::move(sink));
 }
 
+Task<absl::Status> DistributedTransaction::NoteVisited(Visited visited) {
+  GRAPHDB_COVER("txn.validates_visits");
+  for (const ElementId id : visited.nodes) {
+    GRAPHDB_CO_RETURN_IF_ERROR(view_.reads.AddKey(storage::NodeKey(id)));
+    if (view_.pacer.StepIsOver()) co_await view_.pacer.Yield();
+  }
+  for (const graph::Relationship& relationship : visited.relationships) {
+    GRAPHDB_CO_RETURN_IF_ERROR(view_.reads.AddKey(storage::OutKey(relationship)));
+    if (view_.pacer.StepIsOver()) co_await view_.pacer.Yield();
+  }
+  for (Visited::Lists& lists : visited.lists) {
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await NoteLists(view_, std::move(lists)));
+  }
+  co_return absl::OkStatus();
+}
+
 // ---- writes ----
+
+bool DistributedTransaction::ListWrites(size_t most, WriteVisitor visit) const {
+  if (view_.writes.entries().size() > most) return false;
+  for (const auto& [key, write] : view_.writes.entries()) visit(key, write.record());
+  return true;
+}
 
 AsyncOr<ElementId> DistributedTransaction::CreateNode(graph::Node node) {
   if (node.id.value() == 0) {

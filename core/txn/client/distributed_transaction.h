@@ -75,6 +75,9 @@ class DistributedTransaction final : public GraphTransaction {
   AsyncOr<bool> DeleteNode(ElementId id) override;
   AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) override;
 
+  Task<absl::Status> NoteVisited(Visited visited) override;
+  bool ListWrites(size_t most, WriteVisitor visit) const override;
+
   size_t MemoryBytes() const override;
   bool validates_reads() const override { return view_.reads.validated(); }
   bool has_writes() const override { return view_.writes.has_writes(); }

@@ -321,4 +321,17 @@ AsyncOr<bool> ExpandIn(TransactionView& view, ExpandSpec spec, RelationshipSink 
   co_return true;
 }
 
+Task<absl::Status> NoteLists(TransactionView& view, Visited::Lists lists) {
+  ExpandSpec spec{.from = {}, .direction = lists.direction, .types = std::move(lists.types)};
+  for (const auto& [from, to] : lists.ends) {
+    spec.from.assign(1, from);
+    spec.to.assign(to.value() == 0 ? 0 : 1, to);
+    for (EdgeJob& job : JobsOf(view.writes, spec)) {
+      if (!job.unstored) GRAPHDB_CO_RETURN_IF_ERROR(view.reads.AddRange(std::move(job.range)));
+    }
+    if (view.pacer.StepIsOver()) co_await view.pacer.Yield();
+  }
+  co_return absl::OkStatus();
+}
+
 }  // namespace graphdb::txn

@@ -85,4 +85,8 @@ AsyncOr<CandidatePage> GraphTransaction::FindCandidates(VectorSearch, std::optio
   co_return page;
 }
 
+Task<absl::Status> GraphTransaction::NoteVisited(Visited) {
+  co_return absl::UnimplementedError("this transaction cannot validate the reads of an image");
+}
+
 }  // namespace graphdb::txn

@@ -23,8 +23,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
@@ -150,6 +152,24 @@ struct ExpandSpec {
 // Takes one relationship of spec.from[i]; an error ends the call with it.
 using RelationshipSink = std::function<absl::Status(size_t i, graph::Relationship relationship)>;
 
+// What a statement has read from an image of the graph instead of the shards (rule R3). An element
+// may be listed several times.
+struct Visited {
+  // The relationships of each first node, or only those that lead to the second if its id is not 0.
+  struct Lists {
+    graph::Direction direction = graph::Direction::kBoth;
+    std::vector<std::string> types;  // empty: every type
+    std::vector<std::pair<ElementId, ElementId>> ends = {};
+  };
+
+  std::vector<ElementId> nodes;
+  std::vector<Lists> lists;
+  std::vector<graph::Relationship> relationships;  // incoming ones whose properties were read
+};
+
+// Takes a logical key and its record, which is null if the key is deleted.
+using WriteVisitor = absl::FunctionRef<void(absl::string_view key, const std::string* record)>;
+
 struct CommitOutcome {
   Timestamp commit_ts;  // of a read-only transaction: its start_ts
 };
@@ -199,6 +219,11 @@ class GraphTransaction {
   // relationships and node in any order within one statement.
   virtual AsyncOr<bool> DeleteNode(ElementId id) = 0;
   virtual AsyncOr<bool> DeleteRelationship(graph::Relationship relationship) = 0;
+
+  // For a statement that reads an image. The first lets the commit validate what the statement has
+  // visited. The second returns false, and lists nothing, if there are more than `most` writes.
+  virtual Task<absl::Status> NoteVisited(Visited visited);
+  virtual bool ListWrites(size_t most, WriteVisitor visit) const { return false; }
 
   // An estimate of the memory that its buffered writes and remembered reads take.
   virtual size_t MemoryBytes() const { return 0; }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/cypher/expression/evaluate.h"
@@ -112,12 +113,21 @@ class KernelEvaluator {
     }
   }
 
+  const Column& Visit(const Column& elements) {
+    Visits* const visits = context_.visits();
+    if (visits == nullptr || elements.type != Column::Type::kNode) return elements;
+    for (size_t row = 0; row < rows_ && !GRAPHDB_MUTANT("rule-R3.visits-columns"); ++row) {
+      if (!elements.IsNull(row)) visits->AddNode(elements.image->nodes.IdOf(elements.Number(row)));
+    }
+    return elements;
+  }
+
   const Column* Apply(const Expr& expr, const std::vector<const Column*>& args) {
     switch (expr.kind) {
       case ExprKind::kHasLabels:
-        return Keep(kernels::HasLabels(expr, *args[0], rows_));
+        return Keep(kernels::HasLabels(expr, Visit(*args[0]), rows_));
       case ExprKind::kProperty:
-        return Keep(kernels::Property(*args[0], expr.name, rows_));
+        return Keep(kernels::Property(Visit(*args[0]), expr.name, rows_));
       case ExprKind::kNot:
         return Keep(kernels::Not(*args[0], rows_));
       case ExprKind::kIsNull:
