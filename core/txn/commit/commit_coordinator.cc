@@ -37,6 +37,22 @@ CommitState StateOf(v1::Verdict verdict) {
   }
 }
 
+template <typename Message>
+void AddPart(std::string encoded, const CommitOptions& options, Message* to) {
+  if (options.parts_as_bytes) {
+    google::protobuf::UnknownFieldSet* const fields = to->GetReflection()->MutableUnknownFields(to);
+    *fields->AddLengthDelimited(Message::kPartFieldNumber) = std::move(encoded);
+  } else {
+    GRAPHDB_CHECK(to->mutable_part()->ParseFromString(encoded));
+  }
+}
+
+template <typename Message>
+void AddPart(const v1::TxnPart& part, const CommitOptions& options, Message* to) {
+  if (options.parts_as_bytes) return AddPart(part.SerializeAsString(), options, to);
+  *to->mutable_part() = part;
+}
+
 }  // namespace
 
 CommitCoordinator::CommitCoordinator(v1::TxnId txn, std::vector<CommitPart> parts, size_t home,
@@ -124,7 +140,7 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
     case Kind::kCommit: {
       v1::OneShardCommit* commit = request.mutable_commit();
       *commit->mutable_txn() = txn_;
-      *commit->mutable_part() = parts_[what.part].part;
+      AddPart(parts_[what.part].part, options_, commit);
       commit->set_result(result_);
       request.set_spare_timestamps(options_.spare_timestamps);
       break;
@@ -132,12 +148,13 @@ v1::ShardRequest CommitCoordinator::Build(const Sent& what) const {
     case Kind::kPrepare: {
       v1::Prepare* prepare = request.mutable_prepare();
       *prepare->mutable_txn() = txn_;
-      *prepare->mutable_part() = parts_[what.part].part;
       if (in_pieces()) {
         const std::vector<std::string>& pieces = parts_[what.part].pieces;
         prepare->set_piece(static_cast<uint32_t>(progress_[what.part].applied));
         prepare->set_pieces(static_cast<uint32_t>(pieces.size()));
-        GRAPHDB_CHECK(prepare->mutable_part()->ParseFromString(pieces[prepare->piece()]));
+        AddPart(pieces[prepare->piece()], options_, prepare);
+      } else {
+        AddPart(parts_[what.part].part, options_, prepare);
       }
       prepare->set_home(what.part == home_);
       if (what.part != home_) break;
