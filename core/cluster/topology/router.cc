@@ -285,7 +285,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     const NodeId helper = here ? kNoNode : detours_.By(leader, Helpers(leader));
     const bool patient = IsAlive(leader) && helper == kNoNode && patience == Patience::kAtOnce;
     const Instant begun = Now();
-    const bool alone = here && options_.peers.size() == 1 && begun - first < kAloneFor;
+    const bool alone = here && IsOnlyNode() && begun - first < kAloneFor;
     const bool waits = patience == Patience::kWhileHeard && (alone || begun - first < kBusyFor);
     // A backlog of messages delays the probe as much as the read.
     const bool reader_waits = read != nullptr && ReaderAt(read_ts) == Reader::kWaiting &&

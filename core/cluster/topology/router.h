@@ -85,6 +85,7 @@ class Router final : public txn::ShardClient {
   uint64_t IdFloor() const override { return id_floor_; }
   uint32_t ClusterVersion() const override;
   bool HoldsVersion() const override { return host_.holds_version(); }
+  bool IsOnlyNode() const override { return options_.peers.size() == 1; }
   uint64_t users_revision() const { return users_revision_; }
   // Whether a message of the node has arrived lately.
   bool Hears(NodeId node) const { return host_.Hears(node); }

@@ -16,6 +16,7 @@
 #include "core/graph/schema_rules.h"
 #include "core/graph/vector.h"
 #include "core/shard/applier.h"
+#include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 
 namespace graphdb::shard {
@@ -24,6 +25,8 @@ namespace {
 // Positions that a page may pass over, so that one without results still ends soon.
 constexpr Threshold kVisitsPerElement{"search-visits", 16};
 constexpr Threshold kTrigramsMax{"trigrams", 6};  // of a substring, whose lists are intersected
+// A smaller page does not repay the lookup of the counts.
+constexpr Threshold kDenseScanPageMin{"dense-scan-page", 256};
 // After this many matches in a row, the other lists cost more seeks than they save lookups.
 constexpr size_t kMatchesToTrust = 2;
 // A descending page is read in parts that double from this size, so that little is read in vain.
@@ -38,6 +41,21 @@ const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilte
   wanted.set_relationships(filter.relationships());
   wanted.set_entries(entries);
   return FindBuilt(context.state.indexes(), wanted);
+}
+
+// Whether so many nodes have the label that reading all nodes costs less than reading its index and
+// then each of its nodes.
+absl::StatusOr<bool> IsDense(const SearchContext& context, const v1::NodeFilter& filter) {
+  if (filter.relationships() || filter.label().empty()) return false;
+  if (context.limits.elements_max < kDenseScanPageMin()) return false;
+  std::vector<v1::CountElements> wanted(2);
+  wanted[0].set_name(filter.label());
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const std::vector<uint64_t> counts,
+      CountsAt(context.reader, context.shard, context.state.indexes(), wanted, kMaxTimestamp));
+  if (counts.empty() || counts[0] == 0 || 3 * counts[0] < 2 * counts[1]) return false;
+  GRAPHDB_COVER("shard.dense_label_scan");
+  return true;
 }
 
 // The elements that have some trigrams of a substring, or a text that is too long for trigrams.
@@ -102,7 +120,10 @@ class Page {
   // `ranges` are of positions, sorted and disjoint.
   absl::StatusOr<v1::SearchResult> Collect(const v1::ShardIndex* index,
                                            const std::vector<storage::KeyRange>& ranges) && {
-    ElementScan scan(context_, search_.filter().relationships(), search_.filter().label(), index);
+    const v1::NodeFilter& filter = search_.filter();
+    GRAPHDB_ASSIGN_OR_RETURN(const bool dense,
+                             index == nullptr ? IsDense(context_, filter) : false);
+    ElementScan scan(context_, filter.relationships(), dense ? "" : filter.label(), index);
     const auto take = [&](const VisibleEntry& entry) -> absl::Status {
       const std::string key = scan.KeyOf(entry);
       GRAPHDB_ASSIGN_OR_RETURN(const auto record, scan.RecordOf(entry, key));

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/base/threshold.h"
 #include "core/shard/index/version_reader.h"
 #include "core/txn/commit/piece_cutter.h"
 
@@ -14,6 +15,9 @@ namespace graphdb::txn {
 namespace {
 
 using storage::Tag;
+
+// A transaction that runs alone may have this many times one_shard_keys in one log entry.
+constexpr Threshold kLoneCommitFactor{"lone-commit-factor", 12};
 
 // The keys of a node and of its edges differ only in the tag and in what follows the node's id.
 std::string Retag(absl::string_view key, Tag tag) {
@@ -84,26 +88,53 @@ Task<void> CutWrites(TransactionView& view, Tag tag, PieceCutter* cutter, Footpr
   }
 }
 
+bool IsOnOneShard(const TransactionView& view) {
+  const shard::ShardMap& map = view.client().map();
+  if (map.shards().size() == 1) return true;
+  if (!view.reads.searches().empty()) return false;
+  const ShardId home = map.ShardOf(storage::SlotOfKey(view.writes.entries().begin()->first));
+  const auto at_home = [&](const std::string& key) {
+    return map.ShardOf(storage::SlotOfKey(key)) == home;
+  };
+  const auto key_at_home = [&](const auto& entry) { return at_home(entry.first); };
+  return std::ranges::all_of(view.writes.entries(), key_at_home) &&
+         std::ranges::all_of(view.reads.keys(), at_home) &&
+         std::ranges::all_of(view.reads.ranges(), key_at_home);
+}
+
+// An upper bound of the size of the whole transaction as one part.
+size_t EncodedBytes(const TransactionView& view) {
+  constexpr size_t kItemOverhead = 24;
+  size_t bytes = kItemOverhead * (view.items() + 1);
+  for (const auto& [key, write] : view.writes.entries()) {
+    bytes += key.size() + (write.value.has_value() ? write.value->size() : 0);
+  }
+  for (const std::string& key : view.reads.keys()) bytes += key.size();
+  for (const auto& [begin, end] : view.reads.ranges()) bytes += begin.size() + end.size();
+  for (const v1::NodeFilter& filter : view.reads.Filters()) {
+    bytes += kItemOverhead + filter.ByteSizeLong();
+  }
+  return bytes;
+}
+
 }  // namespace
 
-bool NeedsPieces(const TransactionView& view) {
+bool IsLarge(const TransactionView& view) {
   if (!MayCut(view.client())) return false;
   const TransactionLimits& limits = view.limits();
   if (view.writes.bytes() + view.reads.searches().hash_bytes() > limits.piece_bytes) return true;
   if (view.items() <= limits.piece_keys) return false;
-  if (view.items() > limits.one_shard_keys) return true;
   // A commit on one shard leaves no intents, so one entry can hold more of it.
-  const shard::ShardMap& map = view.client().map();
-  if (map.shards().size() == 1) return false;
-  if (!view.reads.searches().empty()) return true;
-  const ShardId home = map.ShardOf(storage::SlotOfKey(view.writes.entries().begin()->first));
-  const auto elsewhere = [&](const std::string& key) {
-    return map.ShardOf(storage::SlotOfKey(key)) != home;
-  };
-  const auto key_elsewhere = [&](const auto& entry) { return elsewhere(entry.first); };
-  return std::ranges::any_of(view.writes.entries(), key_elsewhere) ||
-         std::ranges::any_of(view.reads.keys(), elsewhere) ||
-         std::ranges::any_of(view.reads.ranges(), key_elsewhere);
+  return view.items() > limits.one_shard_keys || !IsOnOneShard(view);
+}
+
+bool MayCommitWhole(const TransactionView& view, Instant begun, size_t result_bytes) {
+  const TransactionLimits& limits = view.limits();
+  if (view.items() > kLoneCommitFactor() * limits.one_shard_keys) return false;
+  if (!view.manager.RunsAlone(begun) || !IsOnOneShard(view)) return false;
+  if (EncodedBytes(view) + result_bytes > limits.commit_bytes_max) return false;
+  GRAPHDB_COVER("txn.lone_commit");
+  return true;
 }
 
 CommitParts PartsOf(TransactionView& view, Slot home, const v1::TxnPart& common) {

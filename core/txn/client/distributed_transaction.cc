@@ -364,13 +364,13 @@ AsyncOr<CommitOutcome> DistributedTransaction::Commit() {
   common.set_builds_keys(builds_keys_);
   const auto touched = CostlyChecksEnabled() ? std::make_unique<TouchedCopy>(view_) : nullptr;
   CommitParts cut;
-  if (NeedsPieces(view_)) {
+  was_large_ = IsLarge(view_);
+  if (was_large_ && !MayCommitWhole(view_, begun_, result_.size())) {
     cut = co_await PartsInPieces(view_, home, common, priority_ ? &footprints_ : nullptr);
   } else {
     cut = PartsOf(view_, home, common);
   }
   if (touched != nullptr) touched->CheckParts(cut, home);
-  in_pieces_ = !cut.parts[cut.home].pieces.empty();
   GRAPHDB_CO_RETURN_IF_ERROR(CheckSizes(cut, result_.size(), view_.limits().commit_bytes_max));
   GRAPHDB_CO_RETURN_IF_ERROR(guard_.Check(view_.client().Now()));
 

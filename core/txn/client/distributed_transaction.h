@@ -102,7 +102,7 @@ class DistributedTransaction final : public GraphTransaction {
   Footprints TakeFootprints();
   // Before Commit, if it has writes.
   const std::string& first_written_key() const { return view_.writes.entries().begin()->first; }
-  bool in_pieces() const { return in_pieces_; }
+  bool was_large() const { return was_large_; }
   // The transaction cannot be used afterwards.
   Task<void> Discard() { return view_.Discard(); }
   // After Commit.
@@ -148,7 +148,7 @@ class DistributedTransaction final : public GraphTransaction {
   CommitGuard guard_;
   Footprints footprints_;  // of what the pieces have taken out of the buffers
   CommitDecision decision_;
-  bool in_pieces_ = false;
+  bool was_large_ = false;
   bool committed_ = false;
 };
 

@@ -288,7 +288,7 @@ AsyncOr<RunOutcome> InteractiveTransaction::CommitOnce() {
   if (txn_->has_writes()) co_await manager_.MakeWayForWrite();
   const Instant begun = Now();
   const absl::StatusOr<CommitOutcome> committed = co_await txn_->Commit();
-  if (txn_->has_writes() && !txn_->in_pieces()) manager_.NoteCommit(Now() - begun);
+  if (txn_->has_writes() && !txn_->was_large()) manager_.NoteCommit(Now() - begun);
   control_->may_commit = committed.ok() ? txn_->has_writes() : absl::IsUnknown(committed.status());
   GRAPHDB_CHECK_SIM(committed.ok() == (txn_->decision().state == CommitState::kCommitted));
   if (!committed.ok()) co_return committed.status();

@@ -72,6 +72,8 @@ class ShardClient {
   shard::Features features() const { return {ClusterVersion()}; }
   // Whether this node holds the cluster version back.
   virtual bool HoldsVersion() const { return false; }
+  // Whether the cluster has no other node, which could be waiting for this one.
+  virtual bool IsOnlyNode() const { return false; }
   // Runs here what shards below cluster version 3 cannot (core/graph/node_program.h).
   virtual absl::StatusOr<std::string> RunProgram(absl::string_view program,
                                                  std::vector<graph::Node> nodes) {

@@ -34,6 +34,7 @@ constexpr Duration kReserveMin = Duration::Milliseconds(100);
 constexpr int64_t kReserveCommits = 4;    // times the recent duration of a commit
 constexpr int64_t kReserveShareMax = 4;   // at most this fraction of the timeout
 constexpr int64_t kCommitTimeDecay = 16;  // commits
+constexpr Duration kSharedFor = Duration::Seconds(60);
 
 uint64_t DrawSession(Random* random) {
   uint64_t session = 0;
@@ -93,7 +94,13 @@ struct TransactionManager::Running {
     return now + (left - std::min(wanted, left / kReserveShareMax));
   }
 
+  void Enter(Instant now) {
+    if (transactions++ > 0) last_overlap = now;
+  }
+
   size_t transactions = 0;
+  std::optional<Instant> last_overlap;  // when a request began beside another
+  std::optional<Instant> last_shared;   // when a large transaction did not run alone
   ConflictQueue queue;
   std::map<uint64_t, Instant> writers;  // when each running attempt began, by its start_ts
   std::vector<std::weak_ptr<const std::pair<uint64_t, Instant>>> kept;  // likewise, of KeepJournals
@@ -182,6 +189,13 @@ Task<bool> TransactionManager::MakeWayForWrite() {
 
 void TransactionManager::NoteCommit(Duration took) { running_->NoteCommit(took); }
 
+bool TransactionManager::RunsAlone(Instant begun) {
+  if (!client_.IsOnlyNode()) return false;
+  const Instant now = client_.Now();
+  if (running_->transactions > 1 || running_->last_overlap >= begun) running_->last_shared = now;
+  return !running_->last_shared.has_value() || now - *running_->last_shared > kSharedFor;
+}
+
 AsyncOr<TimestampBlock> TransactionManager::TakeStart(bool may_write) {
   const bool takes_spares = may_write && !GRAPHDB_BUGGIFY("txn.no_spare_timestamps");
   const absl::StatusOr<TimestampBlock> block = co_await client_.GetTimestampBlock(
@@ -212,7 +226,7 @@ AsyncOr<RunOutcome> TransactionManager::RunInteractive(RunRequest request, Inter
     schema_at_begin = schema.ok() ? (*schema)->revision() : 0;
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const TimestampBlock start, co_await TakeStart(/*may_write=*/true));
-  ++running_->transactions;
+  running_->Enter(client_.Now());
   running_->writers.emplace(start.first.value(), client_.Now());
   InteractiveTransaction txn(*this, std::move(identity), start, request.control);
   if (schema_at_begin.has_value()) txn.CheckEachStep(*schema_at_begin);
@@ -315,7 +329,7 @@ AsyncOr<RunOutcome> TransactionManager::RunAttempts(v1::TxnId identity, RunReque
                                                     Body body) {
   Attempts attempts{request.read_only, std::move(body), {request.control, std::nullopt}};
   attempts.kept_alive = !request.read_only || request.once;
-  ++running_->transactions;
+  running_->Enter(client_.Now());
   if (request.once) {
     absl::StatusOr<RunOutcome> only = co_await RunOnce(std::move(identity), &attempts);
     --running_->transactions;
@@ -453,7 +467,7 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
     if (txn.has_writes()) co_await MakeWayForWrite();
     const Instant begun = client_.Now();
     const absl::StatusOr<CommitOutcome> committed = co_await txn.Commit();
-    if (txn.has_writes() && !txn.in_pieces()) running_->NoteCommit(client_.Now() - begun);
+    if (txn.has_writes() && !txn.was_large()) running_->NoteCommit(client_.Now() - begun);
     status = committed.status();
     // With a reservation, there will be nothing to validate.
     if (attempts->repeats && txn.decision().state == CommitState::kLimit) {

@@ -161,8 +161,11 @@ class TransactionManager {
   ContentionHistory& history() { return history_; }
   // A start_ts, with spare timestamps if the transaction may write.
   AsyncOr<TimestampBlock> TakeStart(bool may_write);
-  // Of a commit that was not cut into pieces, for txn.commit_reserve.
+  // Of a commit that was not large, for txn.commit_reserve.
   void NoteCommit(Duration took);
+  // Whether a large transaction that began at `begun` is unlikely to delay anyone by committing in
+  // one long step. A negative answer holds for a minute.
+  bool RunsAlone(Instant begun);
 
   ShardClient& client() { return client_; }
   const TransactionLimits& limits() const { return limits_; }
