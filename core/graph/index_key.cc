@@ -164,6 +164,12 @@ std::optional<IndexKey> IndexKeyOf(const PropertyMap& properties,
   return key;
 }
 
+std::string IndexKeyOf(const Value& value) {
+  std::string key;
+  AppendStored(value, &key);
+  return key;
+}
+
 std::optional<std::string> ExactKeyOf(const PropertyMap& properties,
                                       const std::vector<std::string>& names) {
   std::string key;
@@ -235,9 +241,12 @@ std::vector<IndexRange> DistanceRanges(const Point& center, double distance) {
 }
 
 std::vector<IndexRange> Normalize(std::vector<IndexRange> ranges) {
-  std::sort(ranges.begin(), ranges.end(),
-            [](const IndexRange& a, const IndexRange& b) { return a.begin < b.begin; });
+  const auto before = [](const IndexRange& a, const IndexRange& b) { return a.begin < b.begin; };
+  if (!std::is_sorted(ranges.begin(), ranges.end(), before)) {
+    std::sort(ranges.begin(), ranges.end(), before);
+  }
   std::vector<IndexRange> out;
+  out.reserve(ranges.size());
   for (IndexRange& range : ranges) {
     if (range.begin >= range.end) continue;
     if (out.empty() || range.begin > out.back().end) {

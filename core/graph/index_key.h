@@ -32,6 +32,8 @@ struct IndexKey {
 // Unset if one of `names` is missing from `properties`.
 std::optional<IndexKey> IndexKeyOf(const PropertyMap& properties,
                                    const std::vector<std::string>& names);
+// Of an index on a single property.
+std::string IndexKeyOf(const Value& value);
 // The same without shortening: equal exactly for equivalent values, and always in their order.
 std::optional<std::string> ExactKeyOf(const PropertyMap& properties,
                                       const std::vector<std::string>& names);

@@ -48,6 +48,7 @@ absl::StatusOr<KeyVersions> LookUpPart(const env::KvReader& reader, ShardId shar
                                        LookUpOptions options) {
   const Timestamp start_ts(txn.start_ts());
   options.skips_new_edges = state.has_prepared();
+  options.skips_deleted_ids = FeaturesOf(state).bulk_writes;
   if (part.builds_keys()) {
     GRAPHDB_ASSIGN_OR_RETURN(const Timestamp newest,
                              NewestForeignKeyWrite(reader, shard, txn.session()));

@@ -36,7 +36,8 @@ std::string NodeKeyOfEdge(absl::string_view edge_key) {
   return key;
 }
 
-// Adds what the constraints of the writes look at. Returns the nodes at which edges are written.
+// Adds what the constraints of the writes look at. Returns the nodes at which edges are written, in
+// key order.
 std::vector<std::string> TouchConstraints(Touched* touched) {
   std::vector<std::string> nodes;
   if (GRAPHDB_MUTANT("rule-T1.constraints-touch")) return nodes;
@@ -70,11 +71,36 @@ bool OverwritesKey(const v1::TxnWrite* write) {
 bool Creates(const std::string&) { return false; }
 bool Creates(const v1::TxnWrite* write) { return write->create(); }
 
+// The relationships whose outgoing edge a part deletes. The record of a relationship's id is
+// created and deleted together with that edge, so the edge's validation covers it.
+class DeletedRelationships {
+ public:
+  DeletedRelationships() = default;
+  explicit DeletedRelationships(const Touched::Writes& writes) {
+    for (const v1::TxnWrite* write : writes) {
+      if (write->tombstone() && IsEdgeKey(write->key()) && storage::IsElementKey(write->key())) {
+        ids_.push_back(IdAt(write->key()).value());
+      }
+    }
+    absl::c_sort(ids_);
+  }
+
+  bool Covers(const std::string&) const { return false; }
+  bool Covers(const v1::TxnWrite* write) const {
+    return write->tombstone() && !write->create() && TagOfKey(write->key()) == Tag::kRelationship &&
+           absl::c_binary_search(ids_, IdAt(write->key()).value());
+  }
+
+ private:
+  std::vector<uint64_t> ids_;
+};
+
 // Fills `live` and returns null, or returns the first key with a version above `ts`.
 template <typename Item>
 absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
                                               const std::vector<Item>& items, Timestamp ts,
                                               const LookUpOptions& options,
+                                              const DeletedRelationships& deleted,
                                               std::vector<bool>* live) {
   storage::NodeReader nodes(reader, options.nodes);
   // Any one written key is enough to refuse a late copy of a part that has been committed.
@@ -84,7 +110,7 @@ absl::StatusOr<const std::string*> FirstNewer(const env::KvReader& reader,
   for (const Item& item : items) {
     const std::string& key = KeyOf(item);
     if ((options.skips_new_edges && IsNewEdge(item) && !(needs_an_edge && live->empty())) ||
-        (options.keys_unchanged && OverwritesKey(item)) ||
+        (options.keys_unchanged && OverwritesKey(item)) || deleted.Covers(item) ||
         (options.edges != nullptr && !Creates(item) && !options.edges->MayInclude(key))) {
       live->push_back(false);
       continue;
@@ -197,7 +223,7 @@ MaybeText ViolationOf(const v1::TxnWrite& write, bool was_live, const Overlay& o
 }  // namespace
 
 absl::Status CheckKey(absl::string_view key) {
-  if (storage::ParseLogicalKey(key).ok()) return absl::OkStatus();
+  if (storage::LogicalKeyLength(key).value_or(SIZE_MAX) == key.size()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("not a logical key: ", storage::DescribeKey(key)));
 }
 
@@ -264,11 +290,15 @@ absl::StatusOr<Touched> Touch(const v1::TxnPart& part) {
   }
   std::vector<std::string>& reads = touched.reads;
   reads = TouchConstraints(&touched);
+  const auto of_constraints = std::ssize(reads);
+  reads.reserve(reads.size() + static_cast<size_t>(part.read_keys_size()));
   for (const std::string& key : part.read_keys()) {
     GRAPHDB_RETURN_IF_ERROR(CheckKey(key));
     reads.push_back(key);
   }
-  if (!std::is_sorted(reads.begin(), reads.end())) std::sort(reads.begin(), reads.end());
+  const auto listed = reads.begin() + of_constraints;
+  if (!std::is_sorted(listed, reads.end())) std::sort(listed, reads.end());
+  std::inplace_merge(reads.begin(), listed, reads.end());
   reads.erase(std::unique(reads.begin(), reads.end()), reads.end());
   auto write = touched.writes.cbegin();
   if (!reads.empty()) write = touched.FirstWriteFrom(reads.front());
@@ -314,15 +344,17 @@ absl::StatusOr<KeyVersions> LookUpKeys(const env::KvReader& reader, Timestamp st
                                        const Touched& touched, const LookUpOptions& options) {
   KeyVersions out;
   const Timestamp reads_at = GRAPHDB_MUTANT("rule-T1.validate-reads") ? kMaxTimestamp : start_ts;
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string* key,
-                           FirstNewer(reader, touched.reads, reads_at, options, &out.reads_live));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string* key, FirstNewer(reader, touched.reads, reads_at,
+                                                              options, {}, &out.reads_live));
   if (key != nullptr) {
     out.newer = *key;
     return out;
   }
   const Timestamp writes_at = GRAPHDB_MUTANT("rule-T1.validate-writes") ? kMaxTimestamp : start_ts;
+  const auto deleted =
+      options.skips_deleted_ids ? DeletedRelationships(touched.writes) : DeletedRelationships();
   GRAPHDB_ASSIGN_OR_RETURN(
-      key, FirstNewer(reader, touched.writes, writes_at, options, &out.writes_live));
+      key, FirstNewer(reader, touched.writes, writes_at, options, deleted, &out.writes_live));
   if (key != nullptr) out.newer = *key;
   return out;
 }

@@ -64,6 +64,8 @@ struct LookUpOptions {
   // The edges of a new relationship are taken to have no versions. Their keys contain its id, and
   // the same transaction creates the record of that id, which is looked up.
   bool skips_new_edges = false;
+  // The record of a deleted relationship's id is not looked up if the part has its outgoing edge.
+  bool skips_deleted_ids = false;
   // No unique key has a version above the start, so only those that are created are looked up.
   bool keys_unchanged = false;
   // Likewise for the edges that it rules out. May be null.

@@ -151,6 +151,7 @@ class Rehearsal {
 
   Task<absl::Status> ReadRelationships(const DeleteNode& deletion, const Batch& rows) {
     txn::ExpandSpec spec;
+    spec.properties = false;
     for (const Expr* target : deletion.targets) {
       for (size_t i = 0; IsVariable(*target) && i < rows.rows(); ++i) {
         const Datum& value = rows.row(i)[target->slot];

@@ -156,6 +156,7 @@ class Delete : public EagerOperator {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.FetchWanted());
     txn::ExpandSpec spec;
     spec.direction = graph::Direction::kBoth;
+    spec.properties = false;
     for (const auto& [id, node] : nodes_) spec.from.push_back(id);
     std::vector<RelationshipRef> left;
     const txn::RelationshipSink take = [&](size_t, graph::Relationship relationship) {

@@ -100,8 +100,9 @@ absl::StatusOr<graph::Node> DecodePartOfElement(absl::string_view key, absl::str
 absl::StatusOr<graph::Value> DecodeProperty(absl::string_view key, absl::string_view record,
                                             absl::string_view name) {
   if (!IsEdgeKey(key)) return graph::DecodeNodeProperty(record, name);
-  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap properties,
-                           graph::DecodeRelationshipProperties(record));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const graph::PropertyMap properties,
+      DecodeSomeProperties(key, record, [name](absl::string_view one) { return one == name; }));
   const auto found = properties.find(name);
   return found == properties.end() ? graph::Value() : found->second;
 }

@@ -56,6 +56,12 @@ absl::Status DeriveKeys(const v1::ShardIndex& index, absl::string_view key,
                         absl::string_view record, TakeKey take) {
   GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key, record));
   if (!applies) return absl::OkStatus();
+  if (index.entries() == v1::ShardIndex::VALUES && index.properties_size() == 1) {
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value,
+                             DecodeProperty(key, record, index.properties(0)));
+    if (!value.is_null()) take(graph::IndexKeyOf(value), {});
+    return absl::OkStatus();
+  }
   GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap properties,
                            DecodeSomeProperties(key, record, [&index](absl::string_view name) {
                              return absl::c_linear_search(index.properties(), name);

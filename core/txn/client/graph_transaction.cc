@@ -25,8 +25,10 @@ std::vector<graph::Node> TakeElements(ElementPage* page) {
 
 void SetValues(std::vector<graph::ExactValue> values, ElementSearch* search) {
   using Value = graph::ExactValue;
-  std::sort(values.begin(), values.end(),
-            [](const Value& a, const Value& b) { return a.exact < b.exact; });
+  const auto before = [](const Value& a, const Value& b) { return a.exact < b.exact; };
+  if (!std::is_sorted(values.begin(), values.end(), before)) {
+    std::sort(values.begin(), values.end(), before);
+  }
   values.erase(std::unique(values.begin(), values.end(),
                            [](const Value& a, const Value& b) { return a.exact == b.exact; }),
                values.end());

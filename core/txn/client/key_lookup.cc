@@ -68,7 +68,10 @@ AsyncOr<ElementPage> KeyLookup::Find(std::optional<uint64_t> generation, Element
                                      std::optional<std::string> cursor) const {
   const std::shared_ptr<const std::vector<graph::ExactValue>> all = search.values;
   const size_t first = cursor.has_value() ? LoadBig64(cursor->data() + kKeyCursor.size()) : 0;
-  const size_t end = std::min<size_t>(all->size(), first + view.limits().page_nodes_max);
+  // A few values beyond a page do not get one of their own.
+  const size_t page_max = view.limits().page_nodes_max;
+  const size_t end =
+      all->size() <= first + page_max + page_max / 4 ? all->size() : first + page_max;
   if (end - first < all->size()) {
     SetValues({all->data() + first, all->data() + end}, &search);
   }

@@ -21,7 +21,7 @@ const v1::TxnId& TxnOf(const v1::ShardRequest& request) {
 }  // namespace
 
 void PendingWrites::Start(uint64_t id, v1::ShardRequest request) {
-  const absl::StatusOr<shard::Touched> touched = shard::Touch(PartOf(request));
+  absl::StatusOr<shard::Touched> touched = shard::Touch(PartOf(request));
   if (!touched.ok()) {
     return outbox_.Reply(id, v1::SHARD_INVALID, std::string(touched.status().message()));
   }
@@ -43,7 +43,8 @@ void PendingWrites::Start(uint64_t id, v1::ShardRequest request) {
   if (request.has_commit() && floor_.IsPlausible(start_ts)) {
     floor_.OfferSpares(start_ts, request.spare_timestamps());
   }
-  writes_[id].body = std::move(request);
+  writes_[id].body.Swap(&request);  // keeps the writes in place
+  writes_[id].touched = *std::move(touched);
   if (blockers->empty() || GRAPHDB_MUTANT("rule-T4.clears-decided")) return Proceed(id);
   for (const Timestamp blocker : *blockers) {
     if (watches_.AddWriter(blocker, id)) writes_[id].blockers.insert(blocker);
@@ -81,10 +82,8 @@ bool PendingWrites::Yields(uint64_t id, Write& write) {
   v1::TxnPart& part = commits ? *write.body.mutable_commit()->mutable_part()
                               : *write.body.mutable_prepare()->mutable_part();
   const uint64_t priority = part.priority() != 0 ? part.priority() : TxnOf(write.body).start_ts();
-  const absl::StatusOr<shard::Touched> touched = shard::Touch(part);
-  GRAPHDB_CHECK_OK(touched.status());
   const std::optional<Reservations::Obstacle> obstacle =
-      reservations_.FindObstacle(priority, {*touched, part.read_filters(), !commits});
+      reservations_.FindObstacle(priority, {write.touched, part.read_filters(), !commits});
   if (!obstacle.has_value()) return false;
   const uint64_t since = write.yields_since.value_or(reservations_.ticks());
   write.yields_since = since;

@@ -13,6 +13,7 @@
 #include <set>
 #include <vector>
 
+#include "core/shard/validation.h"
 #include "core/txn/leader/local_replica.h"
 #include "core/txn/leader/proposals.h"
 #include "core/txn/leader/read_floor.h"
@@ -58,6 +59,7 @@ class PendingWrites {
 
   struct Write {
     v1::ShardRequest body;
+    shard::Touched touched;  // points into `body`
     std::set<Timestamp> blockers;
     uint32_t timestamps_taken = 0;
     std::optional<uint64_t> yields_since;  // In ticks of the reservations.
