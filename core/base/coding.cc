@@ -28,11 +28,6 @@ void coding_internal::PutLongVarint64(std::string* out, uint64_t v) {
   out->append(bytes, count);
 }
 
-void PutBytes(std::string* out, absl::string_view bytes) {
-  PutVarint64(out, bytes.size());
-  out->append(bytes.data(), bytes.size());
-}
-
 bool ByteReader::LongVarint64(uint64_t* v) {
   const size_t available = std::min(rest_.size(), kVarint64BytesMax);
   uint64_t result = 0;
@@ -57,14 +52,6 @@ bool ByteReader::LongVarint64(uint64_t* v) {
     rest_.remove_prefix(i + 1);
     return true;
   }
-  return false;
-}
-
-bool ByteReader::Bytes(absl::string_view* v) {
-  const absl::string_view before = rest_;
-  uint64_t size = 0;
-  if (Varint64(&size) && size <= rest_.size()) return Raw(size, v);
-  rest_ = before;
   return false;
 }
 

@@ -73,7 +73,10 @@ inline void PutVarint64(std::string* out, uint64_t v) {
   }
 }
 // Length as varint, then the bytes.
-void PutBytes(std::string* out, absl::string_view bytes);
+inline void PutBytes(std::string* out, absl::string_view bytes) {
+  PutVarint64(out, bytes.size());
+  out->append(bytes.data(), bytes.size());
+}
 
 inline void PutBig16(std::string* out, uint16_t v) {
   coding_internal::Put<std::endian::big>(out, v);
@@ -83,6 +86,11 @@ inline void PutBig32(std::string* out, uint32_t v) {
 }
 inline void PutBig64(std::string* out, uint64_t v) {
   coding_internal::Put<std::endian::big>(out, v);
+}
+
+inline void StoreFixed64(char* p, uint64_t v) {
+  v = coding_internal::Ordered<std::endian::little>(v);
+  std::memcpy(p, &v, sizeof(v));
 }
 
 inline uint32_t LoadFixed32(const char* p) {
@@ -115,7 +123,13 @@ class ByteReader {
     rest_.remove_prefix(1);
     return true;
   }
-  bool Bytes(absl::string_view* v);
+  bool Bytes(absl::string_view* v) {
+    const absl::string_view before = rest_;
+    uint64_t size = 0;
+    if (Varint64(&size) && Raw(size, v)) return true;
+    rest_ = before;
+    return false;
+  }
   bool Raw(size_t n, absl::string_view* v) {
     if (rest_.size() < n) return false;
     *v = absl::string_view(rest_.data(), n);

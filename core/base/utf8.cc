@@ -1,5 +1,7 @@
 #include "core/base/utf8.h"
 
+#include <cstring>
+
 namespace graphdb {
 
 CodePoint DecodeUtf8(absl::string_view text) {
@@ -21,6 +23,14 @@ CodePoint DecodeUtf8(absl::string_view text) {
 
 std::optional<size_t> FirstInvalidUtf8(absl::string_view text) {
   for (size_t at = 0; at < text.size();) {
+    uint64_t word = 0;
+    if (text.size() - at >= sizeof(word)) {
+      std::memcpy(&word, text.data() + at, sizeof(word));
+      if ((word & 0x8080808080808080) == 0) {  // eight ASCII characters
+        at += sizeof(word);
+        continue;
+      }
+    }
     const uint32_t bytes = DecodeUtf8(text.substr(at)).bytes;
     if (bytes == 0) return at;
     at += bytes;
