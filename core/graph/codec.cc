@@ -3,48 +3,55 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <tuple>
+#include <utility>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
-#include "core/base/utf8.h"
 
 namespace graphdb::graph {
 namespace {
 
 constexpr uint64_t kCanonicalNan = 0x7ff8000000000000u;
-constexpr size_t kTextInErrorMax = 64;
+// Room for more labels is allocated only as they are read, because the count may be damaged.
+constexpr size_t kReservedLabelsMax = 16;
 constexpr size_t kNumberBytes = 1 + sizeof(uint64_t);  // with its kind
 
 [[gnu::cold, gnu::noinline]] absl::Status Damaged(absl::string_view what) {
   return absl::DataLossError(absl::StrCat("element record: ", what));
 }
 
-std::string Shown(absl::string_view text) {
-  return absl::StrCat("'", absl::Utf8SafeCEscape(text.substr(0, kTextInErrorMax)), "'");
-}
-
-// A count or length; refuses a longer form of the same number (invariant 1).
-absl::Status ReadCount(ByteReader* in, uint64_t* count) {
+[[gnu::noinline]] absl::Status ReadLongCount(ByteReader* in, uint64_t* count) {
   const absl::string_view before = in->rest();
   if (!in->Varint64(count)) return Damaged("a count is cut short");
   const size_t used = before.size() - in->rest().size();
-  if (used > 1 && before[used - 1] == 0) return Damaged("a count is not in its shortest form");
+  if (before[used - 1] == 0) return Damaged("a count is not in its shortest form");
   return absl::OkStatus();
 }
 
-absl::Status ReadText(ByteReader* in, std::string* text) {
+// A count or length; refuses a longer form of the same number (invariant 1).
+inline absl::Status ReadCount(ByteReader* in, uint64_t* count) {
+  if (in->empty() || static_cast<uint8_t>(in->rest()[0]) >= 0x80) return ReadLongCount(in, count);
+  in->Varint64(count);
+  return absl::OkStatus();
+}
+
+inline absl::Status ReadText(ByteReader* in, absl::string_view* text) {
   uint64_t size = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadCount(in, &size));
+  return in->Raw(size, text) ? absl::OkStatus() : Damaged("a text is longer than its record");
+}
+
+absl::Status ReadText(ByteReader* in, std::string* text) {
   absl::string_view bytes;
-  if (!in->Raw(size, &bytes)) return Damaged("a text is longer than its record");
+  GRAPHDB_RETURN_IF_ERROR(ReadText(in, &bytes));
   text->assign(bytes.data(), bytes.size());
   return absl::OkStatus();
 }
 
 // The number of items to follow, each at least one byte long.
-absl::Status ReadItems(ByteReader* in, uint64_t* count) {
+inline absl::Status ReadItems(ByteReader* in, uint64_t* count) {
   GRAPHDB_RETURN_IF_ERROR(ReadCount(in, count));
   if (*count > in->rest().size()) return Damaged("more items than bytes");
   return absl::OkStatus();
@@ -52,29 +59,29 @@ absl::Status ReadItems(ByteReader* in, uint64_t* count) {
 
 uint64_t FloatBits(double v) { return std::isnan(v) ? kCanonicalNan : std::bit_cast<uint64_t>(v); }
 
-absl::StatusOr<Value> DecodeNested(ByteReader* in, int depth);
+// The decoders write into the place where the value stays, which holds null or is empty before.
+absl::Status DecodeNested(ByteReader* in, int depth, Value* out);
 
-absl::StatusOr<PropertyMap> DecodeMap(ByteReader* in, int depth) {
+absl::Status DecodeMap(ByteReader* in, int depth, PropertyMap* map) {
   uint64_t count = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
-  PropertyMap map;
-  const std::string* last = nullptr;
+  absl::string_view key;
   for (uint64_t i = 0; i < count; ++i) {
-    std::string key;
+    const absl::string_view before = key;
     GRAPHDB_RETURN_IF_ERROR(ReadText(in, &key));
-    if (last != nullptr && key <= *last) return Damaged("keys are not in order");
-    GRAPHDB_ASSIGN_OR_RETURN(Value value, DecodeNested(in, depth));
-    last = &map.emplace_hint(map.end(), std::move(key), std::move(value))->first;
+    if (i > 0 && key <= before) return Damaged("keys are not in order");
+    const auto entry = map->emplace_hint(map->end(), std::piecewise_construct,
+                                         std::tuple(key.data(), key.size()), std::tuple());
+    GRAPHDB_RETURN_IF_ERROR(DecodeNested(in, depth, &entry->second));
   }
-  return map;
+  return absl::OkStatus();
 }
 
-absl::StatusOr<Value> DecodeFloat(ByteReader* in) {
+inline absl::Status ReadFloat(ByteReader* in, double* number) {
   uint64_t bits = 0;
   if (!in->Fixed64(&bits)) return Damaged("a float is cut short");
-  const double v = std::bit_cast<double>(bits);
-  if (bits != FloatBits(v)) return Damaged("a NaN with payload bits");
-  return Value::Float(v);
+  *number = std::bit_cast<double>(bits);
+  return bits == FloatBits(*number) ? absl::OkStatus() : Damaged("a NaN with payload bits");
 }
 
 // Zigzag coding: small numbers of either sign are short.
@@ -102,7 +109,7 @@ void EncodeTemporal(std::string* out, const Temporal& value) {
   if (value.kind == TemporalKind::kDateTime) PutBytes(out, value.zone);
 }
 
-absl::StatusOr<Value> DecodeTemporal(ByteReader* in) {
+absl::Status DecodeTemporal(ByteReader* in, Value* out) {
   uint8_t kind = 0;
   if (!in->Fixed8(&kind)) return Damaged("a temporal value is cut short");
   Temporal value{.kind = static_cast<TemporalKind>(kind)};
@@ -118,7 +125,8 @@ absl::StatusOr<Value> DecodeTemporal(ByteReader* in) {
   if (value.kind == TemporalKind::kDateTime) GRAPHDB_RETURN_IF_ERROR(ReadText(in, &value.zone));
   const absl::Status valid = CheckTemporal(value);
   if (!valid.ok()) return Damaged(valid.message());
-  return Value::OfTemporal(std::move(value));
+  *out = Value::OfTemporal(std::move(value));
+  return absl::OkStatus();
 }
 
 void EncodePoint(std::string* out, const Point& point) {
@@ -128,17 +136,17 @@ void EncodePoint(std::string* out, const Point& point) {
   if (point.is_3d()) PutFixed64(out, FloatBits(point.z));
 }
 
-absl::StatusOr<Value> DecodePoint(ByteReader* in) {
+absl::Status DecodePoint(ByteReader* in, Value* out) {
   Point point;
   GRAPHDB_RETURN_IF_ERROR(ReadSigned(in, &point.srid));
   for (double* coordinate : {&point.x, &point.y, &point.z}) {
     if (coordinate == &point.z && !point.is_3d()) break;
-    GRAPHDB_ASSIGN_OR_RETURN(const Value number, DecodeFloat(in));
-    *coordinate = number.float_value();
+    GRAPHDB_RETURN_IF_ERROR(ReadFloat(in, coordinate));
   }
   const absl::Status valid = CheckPoint(point);
   if (!valid.ok()) return Damaged(valid.message());
-  return Value::OfPoint(point);
+  *out = Value::OfPoint(point);
+  return absl::OkStatus();
 }
 
 // How many of the first `count` values are integers or floats. An embedding consists of thousands.
@@ -151,10 +159,36 @@ size_t LeadingNumbers(absl::string_view values, uint64_t count) {
   return most;
 }
 
-absl::StatusOr<Value> DecodeList(ByteReader* in, int depth) {
+bool AreFloats(absl::string_view values, uint64_t count) {
+  if (count > values.size() / kNumberBytes) return false;
+  for (size_t i = 0; i < count; ++i) {
+    if (static_cast<Value::Kind>(values[i * kNumberBytes]) != Value::Kind::kFloat) return false;
+  }
+  return true;
+}
+
+// Requires AreFloats.
+absl::Status DecodeFloats(ByteReader* in, size_t count, Value* out) {
+  absl::string_view values;
+  const bool is_complete = in->Raw(count * kNumberBytes, &values);
+  GRAPHDB_CHECK(is_complete);
+  std::vector<double> floats(count);
+  for (size_t i = 0; i < count; ++i) {
+    const uint64_t bits = LoadFixed64(values.data() + i * kNumberBytes + 1);
+    floats[i] = std::bit_cast<double>(bits);
+    if (bits != FloatBits(floats[i])) return Damaged("a NaN with payload bits");
+  }
+  *out = Value::PackedList(PackFloats(std::move(floats)));
+  return absl::OkStatus();
+}
+
+absl::Status DecodeList(ByteReader* in, int depth, Value* out) {
   uint64_t count = 0;
   GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
   if (count > 0 && depth >= kValueDepthMax) return Damaged("values are nested too deep");
+  if (count >= kPackedFloatsMin() && AreFloats(in->rest(), count)) {
+    return DecodeFloats(in, count, out);
+  }
   ValueList list;
   absl::string_view numbers;
   in->Raw(LeadingNumbers(in->rest(), count) * kNumberBytes, &numbers);
@@ -168,74 +202,110 @@ absl::StatusOr<Value> DecodeList(ByteReader* in, int depth) {
     if (is_float && bits != FloatBits(number)) return Damaged("a NaN with payload bits");
     list.push_back(is_float ? Value::Float(number) : Value::Integer(static_cast<int64_t>(bits)));
   }
-  while (list.size() < count) {
-    GRAPHDB_ASSIGN_OR_RETURN(Value item, DecodeNested(in, depth));
-    list.push_back(std::move(item));
-  }
-  return Value::List(std::move(list));
+  while (list.size() < count)
+    GRAPHDB_RETURN_IF_ERROR(DecodeNested(in, depth, &list.emplace_back()));
+  *out = Value::List(std::move(list));
+  return absl::OkStatus();
 }
 
 // Recursion is bounded by kValueDepthMax.
-absl::StatusOr<Value> DecodeNested(ByteReader* in, int depth) {
+absl::Status DecodeNested(ByteReader* in, int depth, Value* out) {
   if (depth >= kValueDepthMax) return Damaged("values are nested too deep");
   uint8_t kind = 0;
   if (!in->Fixed8(&kind)) return Damaged("a value is missing");
   switch (static_cast<Value::Kind>(kind)) {
     case Value::Kind::kNull:
-      return Value::Null();
+      return absl::OkStatus();
     case Value::Kind::kBoolean: {
       uint8_t flag = 0;
       if (!in->Fixed8(&flag) || flag > 1) return Damaged("a boolean is neither 0 nor 1");
-      return Value::Boolean(flag == 1);
+      *out = Value::Boolean(flag == 1);
+      return absl::OkStatus();
     }
     case Value::Kind::kInteger: {
       uint64_t bits = 0;
       if (!in->Fixed64(&bits)) return Damaged("an integer is cut short");
-      return Value::Integer(static_cast<int64_t>(bits));
+      *out = Value::Integer(static_cast<int64_t>(bits));
+      return absl::OkStatus();
     }
-    case Value::Kind::kFloat:
-      return DecodeFloat(in);
+    case Value::Kind::kFloat: {
+      double number = 0;
+      GRAPHDB_RETURN_IF_ERROR(ReadFloat(in, &number));
+      *out = Value::Float(number);
+      return absl::OkStatus();
+    }
     case Value::Kind::kString:
     case Value::Kind::kBytes: {
-      std::string text;
+      absl::string_view text;
       GRAPHDB_RETURN_IF_ERROR(ReadText(in, &text));
       const bool is_string = static_cast<Value::Kind>(kind) == Value::Kind::kString;
-      return is_string ? Value::String(std::move(text)) : Value::OfBytes(std::move(text));
+      *out = is_string ? Value::String(std::string(text)) : Value::OfBytes(std::string(text));
+      return absl::OkStatus();
     }
     case Value::Kind::kList:
-      return DecodeList(in, depth + 1);
+      return DecodeList(in, depth + 1, out);
     case Value::Kind::kMap: {
-      GRAPHDB_ASSIGN_OR_RETURN(PropertyMap map, DecodeMap(in, depth + 1));
-      return Value::Map(std::move(map));
+      PropertyMap map;
+      GRAPHDB_RETURN_IF_ERROR(DecodeMap(in, depth + 1, &map));
+      *out = Value::Map(std::move(map));
+      return absl::OkStatus();
     }
     case Value::Kind::kTemporal:
-      return DecodeTemporal(in);
+      return DecodeTemporal(in, out);
     case Value::Kind::kPoint:
-      return DecodePoint(in);
+      return DecodePoint(in, out);
   }
   return Damaged(absl::StrCat("unknown kind of value ", kind));
 }
 
+// Skips a list of only numbers or only strings. Consumes nothing and returns false otherwise.
+bool SkipSimpleList(ByteReader* in) {
+  ByteReader list(in->rest().substr(1));
+  uint64_t count = 0;
+  absl::string_view skipped;
+  if (!ReadItems(&list, &count).ok()) return false;
+  if (LeadingNumbers(list.rest(), count) == count) {
+    list.Raw(count * kNumberBytes, &skipped);
+  } else {
+    for (uint8_t kind = 0; count > 0; --count) {
+      if (!list.Fixed8(&kind) || static_cast<Value::Kind>(kind) != Value::Kind::kString ||
+          !ReadText(&list, &skipped).ok()) {
+        return false;
+      }
+    }
+  }
+  *in = list;
+  return true;
+}
+
 // False if the value is damaged.
-bool SkipValue(ByteReader* in) {
+inline bool SkipValue(ByteReader* in) {
   if (in->empty()) return false;
   absl::string_view skipped;
   switch (static_cast<Value::Kind>(in->rest().front())) {
+    case Value::Kind::kBoolean:
+      return in->Raw(2, &skipped) && static_cast<uint8_t>(skipped[1]) <= 1;
     case Value::Kind::kInteger:
     case Value::Kind::kFloat:
       return in->Raw(kNumberBytes, &skipped);
-    case Value::Kind::kList: {
-      ByteReader list(in->rest().substr(1));
-      uint64_t count = 0;
-      if (!ReadItems(&list, &count).ok()) return false;
-      if (LeadingNumbers(list.rest(), count) < count) return DecodeNested(in, 0).ok();
-      return in->Raw(in->rest().size() - list.rest().size() + count * kNumberBytes, &skipped);
-    }
     case Value::Kind::kString:
     case Value::Kind::kBytes:
       return in->Raw(1, &skipped) && in->Bytes(&skipped);
+    case Value::Kind::kList:
+      return SkipSimpleList(in) || DecodeValue(in).ok();
     default:
-      return DecodeNested(in, 0).ok();
+      return DecodeValue(in).ok();
+  }
+}
+
+void EncodeFloats(std::string* out, const std::vector<double>& floats, int depth) {
+  GRAPHDB_CHECK_LT(depth, kValueDepthMax);
+  const size_t begin = out->size();
+  out->resize(begin + floats.size() * kNumberBytes, static_cast<char>(Value::Kind::kFloat));
+  char* item = out->data() + begin;
+  for (const double number : floats) {
+    StoreFixed64(item + 1, FloatBits(number));
+    item += kNumberBytes;
   }
 }
 
@@ -256,7 +326,8 @@ void EncodeNested(std::string* out, const Value& value, int depth) {
     case Value::Kind::kBytes:
       return PutBytes(out, value.bytes());
     case Value::Kind::kList:
-      PutVarint64(out, value.list().size());
+      PutVarint64(out, value.list_size());
+      if (value.is_packed_list()) return EncodeFloats(out, *value.packed_list(), depth + 1);
       for (const Value& item : value.list()) EncodeNested(out, item, depth + 1);
       return;
     case Value::Kind::kMap:
@@ -271,6 +342,33 @@ void EncodeNested(std::string* out, const Value& value, int depth) {
     case Value::Kind::kPoint:
       return EncodePoint(out, value.point());
   }
+}
+
+// Usually a few bytes more than EncodeProperties writes, so that a record is allocated once.
+size_t ExpectedBytes(const PropertyMap& properties) {
+  constexpr size_t kHeadBytes = 4;  // a kind and a length
+  size_t bytes = kHeadBytes;
+  for (const auto& [key, value] : properties) {
+    bytes += 1 + key.size();
+    bytes += value.is_string()        ? kHeadBytes + value.string().size()
+             : value.is_packed_list() ? kHeadBytes + value.list_size() * kNumberBytes
+                                      : kNumberBytes;
+  }
+  return bytes;
+}
+
+absl::Status ReadLabels(ByteReader* in, std::vector<std::string>* labels) {
+  uint64_t count = 0;
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
+  labels->reserve(std::min<uint64_t>(count, kReservedLabelsMax));
+  absl::string_view label;
+  for (uint64_t i = 0; i < count; ++i) {
+    const absl::string_view before = label;
+    GRAPHDB_RETURN_IF_ERROR(ReadText(in, &label));
+    if (i > 0 && label <= before) return Damaged("labels are not in order");
+    labels->emplace_back(label.data(), label.size());
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ReadVersion(ByteReader* in) {
@@ -288,35 +386,15 @@ absl::Status ReadEnd(const ByteReader& in) {
   return absl::OkStatus();
 }
 
-bool TextIsUtf8(const Value& value) {
-  if (value.is_string()) return IsValidUtf8(value.string());
-  if (!value.is_list()) return true;
-  return std::all_of(value.list().begin(), value.list().end(), [](const Value& item) {
-    return !item.is_string() || IsValidUtf8(item.string());
-  });
-}
-
-absl::Status ValidateProperties(const PropertyMap& properties) {
-  for (const auto& [key, value] : properties) {
-    GRAPHDB_RETURN_IF_ERROR(ValidateName("property key", key));
-    if (!TextIsUtf8(value)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "property ", Shown(key), " is not valid UTF-8; expected UTF-8 text, or bytes"));
-    }
-    if (!IsStorable(value)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "property ", Shown(key), " is a ", std::string(KindName(value.kind())),
-          "; expected a boolean, number, string, bytes, temporal value, point or a list of these"));
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 void EncodeValue(std::string* out, const Value& value) { EncodeNested(out, value, 0); }
 
-absl::StatusOr<Value> DecodeValue(ByteReader* in) { return DecodeNested(in, 0); }
+absl::StatusOr<Value> DecodeValue(ByteReader* in) {
+  Value value;
+  GRAPHDB_RETURN_IF_ERROR(DecodeNested(in, 0, &value));
+  return value;
+}
 
 void EncodeProperties(std::string* out, const PropertyMap& properties) {
   PutVarint64(out, properties.size());
@@ -326,7 +404,11 @@ void EncodeProperties(std::string* out, const PropertyMap& properties) {
   }
 }
 
-absl::StatusOr<PropertyMap> DecodeProperties(ByteReader* in) { return DecodeMap(in, 0); }
+absl::StatusOr<PropertyMap> DecodeProperties(ByteReader* in) {
+  PropertyMap properties;
+  GRAPHDB_RETURN_IF_ERROR(DecodeMap(in, 0, &properties));
+  return properties;
+}
 
 void EncodeLabels(std::string* out, const std::vector<std::string>& labels) {
   PutVarint64(out, labels.size());
@@ -337,20 +419,16 @@ void EncodeLabels(std::string* out, const std::vector<std::string>& labels) {
 }
 
 absl::StatusOr<std::vector<std::string>> DecodeLabels(ByteReader* in) {
-  uint64_t count = 0;
-  GRAPHDB_RETURN_IF_ERROR(ReadItems(in, &count));
   std::vector<std::string> labels;
-  std::string label;
-  for (uint64_t i = 0; i < count; ++i) {
-    GRAPHDB_RETURN_IF_ERROR(ReadText(in, &label));
-    if (!labels.empty() && label <= labels.back()) return Damaged("labels are not in order");
-    labels.push_back(label);
-  }
+  GRAPHDB_RETURN_IF_ERROR(ReadLabels(in, &labels));
   return labels;
 }
 
 std::string EncodeNode(const Node& node) {
+  size_t bytes = 2 + ExpectedBytes(node.properties);
+  for (const std::string& label : node.labels) bytes += 1 + label.size();
   std::string out(1, static_cast<char>(kRecordVersion));
+  out.reserve(bytes);
   EncodeLabels(&out, node.labels);
   EncodeProperties(&out, node.properties);
   return out;
@@ -361,8 +439,8 @@ absl::StatusOr<Node> DecodeNode(ElementId id, absl::string_view bytes) {
   GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
   Node node;
   node.id = id;
-  GRAPHDB_ASSIGN_OR_RETURN(node.labels, DecodeLabels(&in));
-  GRAPHDB_ASSIGN_OR_RETURN(node.properties, DecodeProperties(&in));
+  GRAPHDB_RETURN_IF_ERROR(ReadLabels(&in, &node.labels));
+  GRAPHDB_RETURN_IF_ERROR(DecodeMap(&in, 0, &node.properties));
   GRAPHDB_RETURN_IF_ERROR(ReadEnd(in));
   return node;
 }
@@ -434,6 +512,7 @@ absl::StatusOr<Value> DecodeNodeProperty(absl::string_view bytes, absl::string_v
 
 std::string EncodeRelationshipProperties(const PropertyMap& properties) {
   std::string out(1, static_cast<char>(kRecordVersion));
+  out.reserve(1 + ExpectedBytes(properties));
   EncodeProperties(&out, properties);
   return out;
 }
@@ -441,7 +520,8 @@ std::string EncodeRelationshipProperties(const PropertyMap& properties) {
 absl::StatusOr<PropertyMap> DecodeRelationshipProperties(absl::string_view bytes) {
   ByteReader in(bytes);
   GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
-  GRAPHDB_ASSIGN_OR_RETURN(PropertyMap properties, DecodeProperties(&in));
+  PropertyMap properties;
+  GRAPHDB_RETURN_IF_ERROR(DecodeMap(&in, 0, &properties));
   GRAPHDB_RETURN_IF_ERROR(ReadEnd(in));
   return properties;
 }
@@ -467,43 +547,6 @@ absl::StatusOr<RelationshipEnds> DecodeEnds(absl::string_view bytes) {
   ends.end = ElementId(end);
   GRAPHDB_RETURN_IF_ERROR(ReadEnd(in));
   return ends;
-}
-
-bool IsValidUtf8(absl::string_view text) { return !FirstInvalidUtf8(text).has_value(); }
-
-absl::Status ValidateName(absl::string_view what, absl::string_view name) {
-  if (name.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(what, " is empty; expected a name"));
-  }
-  if (name.size() > kNameBytesMax) {
-    return absl::InvalidArgumentError(absl::StrCat(what, " ", Shown(name), " has ", name.size(),
-                                                   " bytes; expected at most ", kNameBytesMax));
-  }
-  if (!IsValidUtf8(name)) {
-    return absl::InvalidArgumentError(absl::StrCat(what, " ", Shown(name), " is not valid UTF-8"));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ValidateNode(const Node& node) {
-  if (node.id.value() == 0) return absl::InvalidArgumentError("node id is 0");
-  for (size_t i = 0; i < node.labels.size(); ++i) {
-    GRAPHDB_RETURN_IF_ERROR(ValidateName("label", node.labels[i]));
-    if (i > 0 && node.labels[i - 1] >= node.labels[i]) {
-      return absl::InvalidArgumentError(absl::StrCat("label ", Shown(node.labels[i]), " after ",
-                                                     Shown(node.labels[i - 1]),
-                                                     "; expected sorted and unique"));
-    }
-  }
-  return ValidateProperties(node.properties);
-}
-
-absl::Status ValidateRelationship(const Relationship& relationship) {
-  if (relationship.id.value() == 0) return absl::InvalidArgumentError("relationship id is 0");
-  if (relationship.start.value() == 0) return absl::InvalidArgumentError("start node id is 0");
-  if (relationship.end.value() == 0) return absl::InvalidArgumentError("end node id is 0");
-  GRAPHDB_RETURN_IF_ERROR(ValidateName("relationship type", relationship.type));
-  return ValidateProperties(relationship.properties);
 }
 
 }  // namespace graphdb::graph

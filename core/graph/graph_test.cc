@@ -134,7 +134,7 @@ TEST(CodecTest, OnePropertyIsDecodedAlone) {
       {"a", Value::Boolean(true)}, {"b", Value::List({Value::Integer(1), Value::String("x")})},
       {"c", Value::Float(0.5)},    {"d", Value::OfBytes("\xff")},
       {"e", Value::Integer(-1)},   {"f", Value::String(std::string(200, 'f'))},
-      {"g", Value::String("")}};
+      {"g", Value::String("")},    {"f2", Value::List({Value::String("x"), Value::String("")})}};
   const std::string bytes = EncodeNode(node);
   for (const auto& [key, value] : node.properties)
     EXPECT_EQ(*DecodeNodeProperty(bytes, key), value);
@@ -152,6 +152,9 @@ TEST(CodecTest, Utf8) {
   for (const char* bad : {"\x80", "\xc3", "\xc0\xaf", "\xe0\x80\xaf", "\xed\xa0\x80",
                           "\xf4\x90\x80\x80", "\xff", "a\xc3(", "\xf0\x8f\xbf\xbf"}) {
     EXPECT_FALSE(IsValidUtf8(bad)) << bad;
+    for (size_t before = 0; before < 17; ++before) {
+      EXPECT_FALSE(IsValidUtf8(std::string(before, 'a') + bad + "12345678")) << before << bad;
+    }
   }
 }
 

@@ -10,13 +10,14 @@ constexpr absl::string_view kNames[kScalarTypes] = {
     "ZONED TIME", "LOCAL DATETIME", "ZONED DATETIME", "DURATION", "POINT"};
 constexpr uint32_t kScalars = (1u << kScalarTypes) - 1;
 constexpr uint32_t kInteger = 1u << 2;
+constexpr uint32_t kFloat = 1u << 3;
 constexpr uint32_t kDate = 1u << 4;
 
 uint32_t ScalarTypeOf(const Value& value) {
   if (value.is_boolean()) return 1u << 0;
   if (value.is_string()) return 1u << 1;
   if (value.is_integer()) return kInteger;
-  if (value.is_float()) return 1u << 3;
+  if (value.is_float()) return kFloat;
   if (value.is_temporal()) return kDate << (static_cast<unsigned>(value.temporal().kind) - 1);
   return value.is_point() ? 1u << 10 : 0;
 }
@@ -31,6 +32,7 @@ std::string NameOf(int bit) {
 uint32_t TypesOf(const Value& value) {
   if (value.is_bytes()) return kInteger << kScalarTypes;
   if (!value.is_list()) return ScalarTypeOf(value);
+  if (value.is_packed_list()) return kFloat << kScalarTypes;
   uint32_t items = kScalars;
   for (const Value& item : value.list()) items &= ScalarTypeOf(item);
   return items << kScalarTypes;

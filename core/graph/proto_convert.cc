@@ -10,6 +10,18 @@
 namespace graphdb::graph {
 namespace {
 
+// No release that lacks ListValue.floats accepts a longer request.
+constexpr size_t kEarlierRequestBytesMax = 8u << 20;
+
+absl::Status NestedTooDeep() {
+  return absl::InvalidArgumentError(absl::StrCat("value is nested deeper than ", kValueDepthMax));
+}
+
+// NaN is one value: payload bits end here, not in a replica's state.
+Value FloatFrom(double number) {
+  return Value::Float(std::isnan(number) ? std::numeric_limits<double>::quiet_NaN() : number);
+}
+
 absl::StatusOr<Value> FromNested(const v1::Value& value, int depth);
 
 absl::StatusOr<PropertyMap> MapFrom(const v1::MapValue& map, int depth) {
@@ -30,14 +42,13 @@ absl::StatusOr<Value> ListFrom(const v1::ListValue& list, int depth) {
     GRAPHDB_ASSIGN_OR_RETURN(Value value, FromNested(item, depth));
     out.push_back(std::move(value));
   }
-  for (const double item : list.floats()) out.push_back(Value::Float(item));
+  if (!list.floats().empty() && depth >= kValueDepthMax) return NestedTooDeep();
+  for (const double item : list.floats()) out.push_back(FloatFrom(item));
   return Value::List(std::move(out));
 }
 
 absl::StatusOr<Value> FromNested(const v1::Value& value, int depth) {
-  if (depth >= kValueDepthMax) {
-    return absl::InvalidArgumentError(absl::StrCat("value is nested deeper than ", kValueDepthMax));
-  }
+  if (depth >= kValueDepthMax) return NestedTooDeep();
   switch (value.kind_case()) {
     case v1::Value::KIND_NOT_SET:
       return Value::Null();
@@ -46,9 +57,7 @@ absl::StatusOr<Value> FromNested(const v1::Value& value, int depth) {
     case v1::Value::kIntValue:
       return Value::Integer(value.int_value());
     case v1::Value::kFloatValue:
-      // NaN is one value: payload bits end here, not in a replica's state.
-      return Value::Float(std::isnan(value.float_value()) ? std::numeric_limits<double>::quiet_NaN()
-                                                          : value.float_value());
+      return FloatFrom(value.float_value());
     case v1::Value::kStringValue:
       return Value::String(value.string_value());
     case v1::Value::kBytesValue:
@@ -76,6 +85,20 @@ absl::StatusOr<Value> FromNested(const v1::Value& value, int depth) {
       "a node, relationship or path stands where a value is expected");
 }
 
+// The decoder of the request has limited the depth.
+void UnpackFloats(v1::Value* value) {
+  if (value->has_map_value()) {
+    for (v1::MapEntry& entry : *value->mutable_map_value()->mutable_entries()) {
+      if (entry.has_value()) UnpackFloats(entry.mutable_value());
+    }
+  } else if (value->has_list_value()) {
+    v1::ListValue* const list = value->mutable_list_value();
+    for (v1::Value& item : *list->mutable_items()) UnpackFloats(&item);
+    for (const double item : list->floats()) list->add_items()->set_float_value(item);
+    list->clear_floats();
+  }
+}
+
 }  // namespace
 
 void ToProto(const Value& value, v1::Value* out) {
@@ -94,6 +117,11 @@ void ToProto(const Value& value, v1::Value* out) {
       return out->set_bytes_value(value.bytes());
     case Value::Kind::kList: {
       v1::ListValue* list = out->mutable_list_value();
+      if (value.is_packed_list()) {
+        list->mutable_items()->Reserve(static_cast<int>(value.list_size()));
+        for (const double item : *value.packed_list()) list->add_items()->set_float_value(item);
+        return;
+      }
       for (const Value& item : value.list()) ToProto(item, list->add_items());
       return;
     }
@@ -161,5 +189,14 @@ void ToProto(const Relationship& relationship, v1::RelationshipValue* out) {
 absl::StatusOr<Value> FromProto(const v1::Value& value) { return FromNested(value, 0); }
 
 absl::StatusOr<PropertyMap> FromProto(const v1::MapValue& map) { return MapFrom(map, 0); }
+
+void UnpackForEarlierReleases(v1::ClientRequest* request) {
+  if (!request->query().has_parameters()) return;
+  v1::MapValue* const parameters = request->mutable_query()->mutable_parameters();
+  if (parameters->ByteSizeLong() > kEarlierRequestBytesMax) return;
+  for (v1::MapEntry& entry : *parameters->mutable_entries()) {
+    if (entry.has_value()) UnpackFloats(entry.mutable_value());
+  }
+}
 
 }  // namespace graphdb::graph

@@ -28,4 +28,9 @@ absl::StatusOr<Temporal> FromProto(const v1::TemporalValue& value);
 absl::StatusOr<Point> FromProto(const v1::PointValue& point);
 absl::StatusOr<PropertyMap> FromProto(const v1::MapValue& map);
 
+// Must precede sending a request to another process, because an earlier release would ignore
+// ListValue.floats. Turns the packed floats of the parameters into items, unless the parameters are
+// so large that such a release rejects the request.
+void UnpackForEarlierReleases(v1::ClientRequest* request);
+
 }  // namespace graphdb::graph

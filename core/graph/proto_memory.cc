@@ -37,6 +37,7 @@ void AddSize(const v1::Value& value, ProtoSize* size) {
       const auto floats = static_cast<size_t>(value.list_value().floats_size());
       size->bytes += kProtoHolderBytes + floats * sizeof(double);
       size->values += floats;
+      size->packed_floats += floats;
       for (const v1::Value& item : value.list_value().items()) AddSize(item, size);
       return;
     }

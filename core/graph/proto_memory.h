@@ -15,7 +15,8 @@ inline constexpr size_t kProtoHolderBytes = 48;
 
 struct ProtoSize {
   size_t bytes = 0;
-  size_t values = 0;      // including packed floats
+  size_t values = 0;  // including packed floats
+  size_t packed_floats = 0;
   size_t text_bytes = 0;  // of strings, byte arrays and keys
 };
 

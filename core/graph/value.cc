@@ -90,18 +90,22 @@ void AppendText(std::string* out, const Value& value) {
 }  // namespace
 
 Value Value::List(ValueList v) {
-  return Value(Rep(std::make_shared<const ValueList>(std::move(v))));
+  return Value(std::in_place, std::make_shared<const Items>(std::move(v)));
+}
+
+Value Value::PackedList(PackedFloats v) {
+  return Value(std::in_place, std::make_shared<const Items>(std::move(v)));
 }
 
 Value Value::Map(PropertyMap v) {
-  return Value(Rep(std::make_shared<const PropertyMap>(std::move(v))));
+  return Value(std::in_place, std::make_shared<const PropertyMap>(std::move(v)));
 }
 
 Value Value::OfTemporal(Temporal v) {
-  return Value(Rep(std::make_shared<const Temporal>(std::move(v))));
+  return Value(std::in_place, std::make_shared<const Temporal>(std::move(v)));
 }
 
-Value Value::OfPoint(Point v) { return Value(Rep(std::make_shared<const Point>(v))); }
+Value Value::OfPoint(Point v) { return Value(std::in_place, std::make_shared<const Point>(v)); }
 
 const Temporal& Value::temporal() const {
   GRAPHDB_CHECK(is_temporal()) << KindName(kind());
@@ -138,10 +142,15 @@ const std::string& Value::bytes() const {
   return std::get<Bytes>(rep_).data;
 }
 
-const ValueList& Value::list() const {
+const Value::Items& Value::items() const {
   GRAPHDB_CHECK(is_list()) << KindName(kind());
-  return *std::get<std::shared_ptr<const ValueList>>(rep_);
+  return *std::get<std::shared_ptr<const Items>>(rep_);
 }
+
+bool Value::is_packed_list() const { return is_list() && items().is_packed(); }
+const ValueList& Value::list() const { return items().items(); }
+size_t Value::list_size() const { return items().size(); }
+const PackedFloats& Value::packed_list() const { return items().floats(); }
 
 const PropertyMap& Value::map() const {
   GRAPHDB_CHECK(is_map()) << KindName(kind());
@@ -164,7 +173,9 @@ bool operator==(const Value& a, const Value& b) {
     case Value::Kind::kBytes:
       return a.bytes() == b.bytes();
     case Value::Kind::kList:
-      return a.list() == b.list();
+      return a.is_packed_list() && b.is_packed_list()
+                 ? std::ranges::equal(*a.packed_list(), *b.packed_list(), SameFloat)
+                 : a.list() == b.list();
     case Value::Kind::kMap:
       return a.map() == b.map();
     case Value::Kind::kTemporal:
@@ -209,7 +220,7 @@ absl::string_view KindName(Value::Kind kind) {
 
 bool IsStorable(const Value& value) {
   if (value.is_null() || value.is_map()) return false;
-  if (!value.is_list()) return true;
+  if (!value.is_list() || value.is_packed_list()) return true;
   for (const Value& item : value.list()) {
     if (item.is_null() || item.is_map() || item.is_list()) return false;
   }
@@ -220,6 +231,7 @@ bool HasTemporalOrPoint(const PropertyMap& properties) {
   const auto is_one = [](const Value& value) { return value.is_temporal() || value.is_point(); };
   return std::any_of(properties.begin(), properties.end(), [&](const auto& property) {
     const Value& value = property.second;
+    if (value.is_packed_list()) return false;
     return value.is_list() ? std::any_of(value.list().begin(), value.list().end(), is_one)
                            : is_one(value);
   });

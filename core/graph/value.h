@@ -23,6 +23,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/base/ids.h"
+#include "core/graph/list_items.h"
 #include "core/graph/point.h"
 #include "core/graph/temporal.h"
 
@@ -54,12 +55,14 @@ class Value {
 
   Value() = default;  // null
   static Value Null() { return Value(); }
-  static Value Boolean(bool v) { return Value(Rep(v)); }
-  static Value Integer(int64_t v) { return Value(Rep(v)); }
-  static Value Float(double v) { return Value(Rep(v)); }
-  static Value String(std::string v) { return Value(Rep(std::move(v))); }
-  static Value OfBytes(std::string v) { return Value(Rep(Bytes{std::move(v)})); }
+  static Value Boolean(bool v) { return Value(std::in_place, v); }
+  static Value Integer(int64_t v) { return Value(std::in_place, v); }
+  static Value Float(double v) { return Value(std::in_place, v); }
+  static Value String(std::string v) { return Value(std::in_place, std::move(v)); }
+  static Value OfBytes(std::string v) { return Value(std::in_place, Bytes{std::move(v)}); }
   static Value List(ValueList v);
+  // A list of at least one float.
+  static Value PackedList(PackedFloats v);
   static Value Map(PropertyMap v);
   // Both require a valid argument (CheckTemporal, CheckPoint).
   static Value OfTemporal(Temporal v);
@@ -74,6 +77,7 @@ class Value {
   bool is_string() const { return kind() == Kind::kString; }
   bool is_bytes() const { return kind() == Kind::kBytes; }
   bool is_list() const { return kind() == Kind::kList; }
+  bool is_packed_list() const;
   bool is_map() const { return kind() == Kind::kMap; }
   bool is_temporal() const { return kind() == Kind::kTemporal; }
   bool is_point() const { return kind() == Kind::kPoint; }
@@ -84,7 +88,9 @@ class Value {
   double float_value() const;
   const std::string& string() const;
   const std::string& bytes() const;
-  const ValueList& list() const;
+  const ValueList& list() const;  // builds the items of a packed list, unlike the next two
+  size_t list_size() const;
+  const PackedFloats& packed_list() const;
   const PropertyMap& map() const;
   const Temporal& temporal() const;
   const Point& point() const;
@@ -95,10 +101,14 @@ class Value {
   std::string ToString() const;
 
  private:
+  using Items = ListItems<Value>;
   using Rep = std::variant<std::monostate, bool, int64_t, double, std::string, Bytes,
-                           std::shared_ptr<const ValueList>, std::shared_ptr<const PropertyMap>,
+                           std::shared_ptr<const Items>, std::shared_ptr<const PropertyMap>,
                            std::shared_ptr<const Temporal>, std::shared_ptr<const Point>>;
-  explicit Value(Rep rep) : rep_(std::move(rep)) {}
+  template <typename Content>
+  Value(std::in_place_t, Content&& content) : rep_(std::forward<Content>(content)) {}
+  const Items& items() const;
+
   Rep rep_;
 };
 

@@ -12,7 +12,11 @@ bool IsIndexable(const Vector& vector) {
 }
 
 std::optional<Vector> VectorOf(const Value& value, size_t dimensions) {
-  if (!value.is_list() || value.list().size() != dimensions) return std::nullopt;
+  if (!value.is_list() || value.list_size() != dimensions) return std::nullopt;
+  if (value.is_packed_list()) {
+    if (!IsIndexable(*value.packed_list())) return std::nullopt;
+    return *value.packed_list();
+  }
   Vector vector;
   vector.reserve(dimensions);
   for (const Value& item : value.list()) {

@@ -192,6 +192,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"bolt-copied-bytes", 1, 256},
     {"journal-edge-lookups", 1, 2},
     {"rewrites-min", 1, 1},
+    {"packed-floats", 1, 2},
 };
 
 }  // namespace graphdb::sim
