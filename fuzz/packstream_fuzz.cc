@@ -17,7 +17,7 @@ std::string Encode(const graphdb::bolt::Message& message, graphdb::bolt::Dialect
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  const auto message = graphdb::bolt::Decode({reinterpret_cast<const char*>(data), size});
+  const auto message = graphdb::bolt::DecodeRequest({reinterpret_cast<const char*>(data), size});
   GRAPHDB_CHECK(message.ok() || !message.status().message().empty());
   if (!message.ok()) return 0;
   for (const bool utc : {true, false}) {

@@ -22,10 +22,43 @@ TEST(PackStreamTest, RefusesWhatIsMalformedOrTooLarge) {
   EXPECT_TRUE(Decode(nested(kNestingMax - 1)).ok());
   EXPECT_THAT(Decode(nested(1'000'000)).status().ToString(), HasSubstr("bolt.nesting_max"));
   const std::string many = Hex("b110d600400000") + std::string(4u << 20, '\1');
-  EXPECT_THAT(Decode(many, 1000).status().ToString(), HasSubstr("bolt.values_max"));
+  EXPECT_THAT(DecodeRequest(many, 1000).status().ToString(), HasSubstr("bolt.values_max"));
+}
+
+TEST(PackStreamTest, PacksFloatsOnlyInTheParametersOfRun) {
+  Packer map;
+  map.Map(1).String("v").List(20);
+  for (int i = 0; i < 20; ++i) map.Float(i + 0.5);
+  const auto is_packed = [&map](const absl::StatusOr<Message>& message, size_t field) {
+    const v1::Value& value = message.value().fields.at(field);
+    EXPECT_EQ(Packer().Value(value).bytes(), map.bytes());
+    return Entry(value, "v").list_value().floats_size() > 0;
+  };
+  const std::string fields = Hex("80") + map.bytes() + map.bytes();
+  EXPECT_TRUE(is_packed(DecodeRequest(Hex("b310") + fields), 1));
+  EXPECT_FALSE(is_packed(DecodeRequest(Hex("b310") + fields), 2));
+  EXPECT_FALSE(is_packed(DecodeRequest(Hex("b366") + fields), 1));
+  EXPECT_FALSE(is_packed(Decode(Hex("b310") + fields), 1));
+}
+
+TEST(PackStreamTest, PackedFloatsCountTowardsTheLimits) {
+  Packer list;
+  list.List(20);
+  for (int i = 0; i < 20; ++i) list.Float(i);
+  const auto run = [&list](size_t depth) {
+    return Hex("b21080") + std::string(depth, '\x91') + list.bytes();
+  };
+  for (const size_t depth : {kNestingMax - 2, kNestingMax - 1}) {
+    EXPECT_EQ(DecodeRequest(run(depth)).status(), Decode(run(depth)).status());
+  }
+  EXPECT_TRUE(DecodeRequest(run(0), 22).ok());
+  EXPECT_FALSE(DecodeRequest(run(0), 21).ok());
+  EXPECT_FALSE(DecodeRequest(run(0).substr(0, run(0).size() - 1)).ok());
 }
 
 TEST(PackStreamTest, ReplacesInvalidUtf8) {
+  EXPECT_EQ(Decode(Hex("b110a181ffc0")).value().fields.at(0).map_value().entries(0).key(),
+            Hex("efbfbd"));
   EXPECT_EQ(Decode(Hex("b11081ff")).value().fields.at(0).string_value(), Hex("efbfbd"));
 }
 

@@ -95,8 +95,8 @@ std::vector<Received> Inbox::Take(SessionState session) {
       message = absl::CancelledError("interrupted by RESET");
     }
     const size_t values_max = session.logged_in ? kValuesMax : kLoginValuesMax;
-    taken.push_back(
-        {message.ok() ? Decode(*message, values_max, &memory) : message.status(), CostOf(message)});
+    taken.push_back({message.ok() ? DecodeRequest(*message, values_max, &memory) : message.status(),
+                     CostOf(message)});
     if (taken.back().message.ok()) {
       if (message->size() > kCopiedBytesMax()) taken.back().encoded = *std::move(message);
       taken.back().memory = std::move(memory);

@@ -81,24 +81,7 @@ TEST(MemoryTest, ManyShortValuesCountAsTheyAreDecoded) {
   const std::string list = Packer().Structure(0x10, 1).List(kValues).bytes();
   MemoryHold hold(std::make_shared<FixedPool>(24 * kMiB));
   EXPECT_TRUE(absl::IsResourceExhausted(
-      Decode(list + std::string(kValues, '\1'), kValuesMax, &hold).status()));
-}
-
-TEST(MemoryTest, FloatsArePackedOnlyInARequestThatEarlierReleasesReject) {
-  constexpr size_t kLists = 900;
-  Packer vector;
-  vector.List(1000);
-  for (int i = 0; i < 1000; ++i) vector.Float(i + 0.5);
-  std::string bytes = Packer().Structure(0x10, 1).List(kLists).bytes();
-  for (size_t i = 0; i < kLists; ++i) bytes += vector.bytes();
-  v1::ListValue lists = Decode(bytes).value().fields.at(0).list_value();
-  const v1::ListValue last = lists.items(kLists - 1).list_value();
-  ASSERT_EQ(last.floats_size(), 1000);
-  EXPECT_EQ(last.floats(999), 999.5);
-  EXPECT_EQ(last.items_size(), 0);
-  while (lists.items().rbegin()->list_value().floats_size() > 0)
-    lists.mutable_items()->RemoveLast();
-  EXPECT_GT(lists.ByteSizeLong(), 8 * kMiB);
+      DecodeRequest(list + std::string(kValues, '\1'), kValuesMax, &hold).status()));
 }
 
 // Returns how many statements the transaction accepts while none of their results is read.

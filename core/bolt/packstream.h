@@ -26,10 +26,13 @@ struct Message {
 };
 
 // kInvalidArgument names what is malformed or cannot be a parameter, kResourceExhausted a limit.
+absl::StatusOr<Message> Decode(absl::string_view bytes);
+
+// As Decode, but lists of floats in the parameters of RUN may be packed (ListValue.floats).
 // `memory` may be null. For a large message it grows to cover the bytes and the result, and its
 // errors are returned.
-absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max = kValuesMax,
-                               MemoryHold* memory = nullptr);
+absl::StatusOr<Message> DecodeRequest(absl::string_view bytes, size_t values_max = kValuesMax,
+                                      MemoryHold* memory = nullptr);
 
 // The value of a key of a dictionary; null if there is none.
 const v1::Value& Entry(const v1::Value& map, absl::string_view key);

@@ -1,5 +1,6 @@
-// Decode and Entry.
+// Decode, DecodeRequest and Entry.
 // NOLINTBEGIN(misc-no-recursion): kNestingMax limits the depth.
+#include <algorithm>
 #include <bit>
 #include <utility>
 
@@ -25,7 +26,7 @@ std::string WithValidUtf8(absl::string_view text) {
     absl::StrAppend(&valid, text.substr(0, *wrong), "\ufffd");
     text.remove_prefix(*wrong + 1);
   }
-  absl::StrAppend(&valid, text);
+  valid.append(text.data(), text.size());
   return valid;
 }
 
@@ -35,12 +36,13 @@ using Kind = graph::TemporalKind;
 using Fields = std::vector<v1::Value>;
 
 constexpr size_t kFloatBytes = 9;  // with the marker
-// Lists are packed only after this many floats. The request then exceeds 8 MiB, so that a node of
-// an earlier release, to which the write proxy may send it, rejects it instead of misreading it.
-constexpr size_t kPlainFloats = 800'000;
+constexpr uint8_t kRunMessageTag = 0x10;
+constexpr uint64_t kParametersField = 1;
+// Room for further entries is allocated only as they are read, because the size may be wrong.
+constexpr uint64_t kReservedEntriesMax = 16;
 constexpr size_t kHoldStepBytes = 1u << 20;
 
-absl::Status Malformed(absl::string_view what) {
+[[gnu::cold, gnu::noinline]] absl::Status Malformed(absl::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat("malformed message: ", what));
 }
 
@@ -121,104 +123,119 @@ absl::Status ToValue(uint8_t tag, const Fields& fields, v1::Value* out) {
 class Reader {
  public:
   Reader(absl::string_view bytes, size_t values_max, MemoryHold* hold)
-      : rest_(bytes),
+      : in_(bytes),
         values_max_(values_max),
         hold_(hold),
         is_large_(bytes.size() > kSmallMessageBytesMax),
         memory_bytes_(bytes.size()) {}
 
-  absl::StatusOr<Message> Whole() {
-    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
+  absl::StatusOr<Message> Whole(bool packs_parameters) {
+    uint8_t marker = 0;
+    if (!in_.Fixed8(&marker)) return CutShort();
     if (marker >> 4 != 0xb) return Malformed("it is not a structure");
-    GRAPHDB_ASSIGN_OR_RETURN(Message message, Structure(marker & 0xf, 0));
-    if (!rest_.empty()) return Malformed("bytes follow its last field");
+    GRAPHDB_ASSIGN_OR_RETURN(Message message, Structure(marker & 0xfu, 0, packs_parameters));
+    if (!in_.empty()) return Malformed("bytes follow its last field");
     return message;
   }
 
  private:
+  static absl::Status CutShort() { return Malformed("it ends inside a value"); }
+
   // Precedes the allocation.
   absl::Status Count(size_t values, size_t bytes) {
     values_ += values;
     memory_bytes_ += bytes;
+    const bool is_small = !is_large_ && values_ <= kSmallMessageValuesMax;
+    return is_small && values_ <= values_max_ ? absl::OkStatus() : CheckLimits();
+  }
+
+  [[gnu::noinline]] absl::Status CheckLimits() {
     if (values_ > values_max_) {
       return absl::ResourceExhaustedError(
           absl::StrCat("bolt.values_max: a message has more than ", values_max_, " values"));
     }
-    const bool counts = hold_ != nullptr && (is_large_ || values_ > kSmallMessageValuesMax);
-    if (!counts || memory_bytes_ <= hold_->bytes()) return absl::OkStatus();
+    if (hold_ == nullptr || memory_bytes_ <= hold_->bytes()) return absl::OkStatus();
     return hold_->Resize(memory_bytes_ + kHoldStepBytes);
   }
 
   bool AreFloatsNext(uint64_t count) const {
-    if (count > rest_.size() / kFloatBytes) return false;
+    const absl::string_view rest = in_.rest();
+    if (count > rest.size() / kFloatBytes) return false;
     for (uint64_t i = 0; i < count; ++i) {
-      if (rest_[i * kFloatBytes] != '\xc1') return false;
+      if (rest[i * kFloatBytes] != '\xc1') return false;
     }
     return true;
   }
 
   absl::Status List(uint64_t size, v1::ListValue* list, int depth) {
-    const bool of_floats = depth < kNestingMax && AreFloatsNext(size);
-    if (!of_floats || plain_floats_ < kPlainFloats) {
-      if (of_floats) plain_floats_ += size;
+    if (!packs_ || size < graph::kPackedFloatsMin() || depth >= kNestingMax ||
+        !AreFloatsNext(size)) {
       while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(Value(list->add_items(), depth + 1));
       return absl::OkStatus();
     }
     GRAPHDB_RETURN_IF_ERROR(Count(size, size * sizeof(double)));
+    absl::string_view items;
+    in_.Raw(size * kFloatBytes, &items);
     list->mutable_floats()->Reserve(static_cast<int>(size));
-    for (; size > 0; --size, rest_.remove_prefix(kFloatBytes)) {
-      list->add_floats(std::bit_cast<double>(LoadBig64(rest_.data() + 1)));
+    double* const floats = list->mutable_floats()->AddNAlreadyReserved(static_cast<int>(size));
+    for (uint64_t i = 0; i < size; ++i) {
+      floats[i] = std::bit_cast<double>(LoadBig64(items.data() + i * kFloatBytes + 1));
     }
     return absl::OkStatus();
   }
 
-  absl::StatusOr<absl::string_view> Raw(uint64_t size) {
-    if (size > rest_.size()) return Malformed("it ends inside a value");
-    const absl::string_view bytes = rest_.substr(0, size);
-    rest_.remove_prefix(size);
-    return bytes;
-  }
-
-  absl::StatusOr<uint64_t> Unsigned(size_t size) {
-    GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, Raw(size));
-    uint64_t value = 0;
-    for (const char byte : bytes) value = value << 8 | static_cast<uint8_t>(byte);
-    return value;
-  }
-
-  absl::StatusOr<Message> Structure(uint64_t fields, int depth) {
-    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t tag, Unsigned(1));
-    Message message{static_cast<uint8_t>(tag), {}};
+  absl::StatusOr<Message> Structure(uint64_t fields, int depth, bool packs_parameters = false) {
+    Message message;
+    if (!in_.Fixed8(&message.tag)) return CutShort();
+    message.fields.reserve(fields);
     for (uint64_t i = 0; i < fields; ++i) {
+      // The other fields hold a transaction's metadata, which is shown to other nodes and clients.
+      if (packs_parameters) packs_ = message.tag == kRunMessageTag && i == kParametersField;
       GRAPHDB_RETURN_IF_ERROR(Value(&message.fields.emplace_back(), depth + 1));
     }
     return message;
   }
 
-  // `kind` is the upper half of the marker of the short form.
-  absl::Status Sized(uint64_t kind, uint64_t size, v1::Value* out, int depth) {
-    if (size > rest_.size()) return Malformed("it ends inside a value");
-    GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes + (kind == 0x8 ? size : 0)));
-    if (kind == 0x8) {
-      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view text, Raw(size));
-      out->set_string_value(WithValidUtf8(text));
-    } else if (kind == 0x9) {
-      return List(size, out->mutable_list_value(), depth);
-    } else if (kind == 0xa) {
-      v1::MapValue* const map = out->mutable_map_value();
-      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(MapEntry(map->add_entries(), depth + 1));
+  absl::Status Text(uint64_t size, std::string* out) {
+    absl::string_view text;
+    if (!in_.Raw(size, &text)) return CutShort();
+    GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes + size));
+    if (FirstInvalidUtf8(text).has_value()) {
+      *out = WithValidUtf8(text);
     } else {
-      GRAPHDB_ASSIGN_OR_RETURN(const Message structure, Structure(size, depth));
-      return ToValue(structure.tag, structure.fields, out);
+      out->append(text.data(), text.size());
     }
     return absl::OkStatus();
   }
 
+  // `kind` is the upper half of the marker of the short form.
+  absl::Status Sized(uint64_t kind, uint64_t size, v1::Value* out, int depth) {
+    if (kind == 0x8) return Text(size, out->mutable_string_value());
+    if (size > in_.rest().size()) return CutShort();
+    GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes));
+    if (kind == 0x9) return List(size, out->mutable_list_value(), depth);
+    if (kind == 0xa) {
+      v1::MapValue* const map = out->mutable_map_value();
+      map->mutable_entries()->Reserve(static_cast<int>(std::min(size, kReservedEntriesMax)));
+      while (size-- > 0) GRAPHDB_RETURN_IF_ERROR(MapEntry(map->add_entries(), depth + 1));
+      return absl::OkStatus();
+    }
+    GRAPHDB_ASSIGN_OR_RETURN(const Message structure, Structure(size, depth));
+    return ToValue(structure.tag, structure.fields, out);
+  }
+
   absl::Status MapEntry(v1::MapEntry* entry, int depth) {
-    v1::Value key;
-    GRAPHDB_RETURN_IF_ERROR(Value(&key, depth));
-    if (!key.has_string_value()) return Malformed("the key of a dictionary is not a string");
-    entry->set_key(std::move(*key.mutable_string_value()));
+    // Most keys are strings in the short form, which need no v1::Value.
+    if (!in_.empty() && static_cast<uint8_t>(in_.rest()[0]) >> 4 == 0x8) {
+      uint8_t marker = 0;
+      GRAPHDB_RETURN_IF_ERROR(BeginValue(depth, &marker));
+      GRAPHDB_RETURN_IF_ERROR(Text(marker & 0xfu, entry->mutable_key()));
+    } else {
+      v1::Value key;
+      GRAPHDB_RETURN_IF_ERROR(Value(&key, depth));
+      if (!key.has_string_value()) return Malformed("the key of a dictionary is not a string");
+      entry->set_key(std::move(*key.mutable_string_value()));
+    }
     return Value(entry->mutable_value(), depth);
   }
 
@@ -234,14 +251,17 @@ class Reader {
     if (family == 0xc4 || family == 0xdc || (family > 0xc8 && size == 8)) {
       return Malformed(absl::StrCat("unknown marker ", marker));
     }
-    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t number, Unsigned(size));
+    absl::string_view bytes;
+    if (!in_.Raw(size, &bytes)) return CutShort();
+    uint64_t number = 0;
+    for (const char byte : bytes) number = number << 8 | static_cast<uint8_t>(byte);
     if (marker == 0xc1) {
       out->set_float_value(std::bit_cast<double>(number));
     } else if (family == 0xc8) {
       const size_t unused = 64 - 8 * size;
       out->set_int_value(static_cast<int64_t>(number << unused) >> unused);
     } else if (family == 0xcc) {
-      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view bytes, Raw(number));
+      if (!in_.Raw(number, &bytes)) return CutShort();
       GRAPHDB_RETURN_IF_ERROR(Count(0, graph::kProtoHolderBytes + bytes.size()));
       out->set_bytes_value(bytes.data(), bytes.size());
     } else {
@@ -250,33 +270,45 @@ class Reader {
     return absl::OkStatus();
   }
 
-  absl::Status Value(v1::Value* out, int depth) {
-    if (depth > kNestingMax) {
-      return absl::ResourceExhaustedError(
-          absl::StrCat("bolt.nesting_max: a value is nested deeper than ", kNestingMax));
-    }
+  [[gnu::cold, gnu::noinline]] static absl::Status TooDeep() {
+    return absl::ResourceExhaustedError(
+        absl::StrCat("bolt.nesting_max: a value is nested deeper than ", kNestingMax));
+  }
+
+  absl::Status BeginValue(int depth, uint8_t* marker) {
+    if (depth > kNestingMax) return TooDeep();
     GRAPHDB_RETURN_IF_ERROR(Count(1, graph::kProtoValueBytes));
-    GRAPHDB_ASSIGN_OR_RETURN(const uint64_t marker, Unsigned(1));
-    if (marker >= 0x80 && marker < 0xc0) return Sized(marker >> 4, marker & 0xf, out, depth);
+    return in_.Fixed8(marker) ? absl::OkStatus() : CutShort();
+  }
+
+  absl::Status Value(v1::Value* out, int depth) {
+    uint8_t marker = 0;
+    GRAPHDB_RETURN_IF_ERROR(BeginValue(depth, &marker));
+    if (marker >= 0x80 && marker < 0xc0) return Sized(marker >> 4, marker & 0xfu, out, depth);
     if (marker >= 0xc0 && marker < 0xe0) return Marked(marker, out, depth);
     if (marker >> 4 == 0xe) return Malformed(absl::StrCat("unknown marker ", marker));
     out->set_int_value(static_cast<int8_t>(marker));
     return absl::OkStatus();
   }
 
-  absl::string_view rest_;
+  ByteReader in_;
   const size_t values_max_;
   MemoryHold* const hold_;
   const bool is_large_;
   size_t memory_bytes_;
   size_t values_ = 0;
-  size_t plain_floats_ = 0;
+  bool packs_ = false;  // in the field that is being read
 };
 
 }  // namespace
 
-absl::StatusOr<Message> Decode(absl::string_view bytes, size_t values_max, MemoryHold* memory) {
-  return Reader(bytes, values_max, memory).Whole();
+absl::StatusOr<Message> Decode(absl::string_view bytes) {
+  return Reader(bytes, kValuesMax, nullptr).Whole(/*packs_parameters=*/false);
+}
+
+absl::StatusOr<Message> DecodeRequest(absl::string_view bytes, size_t values_max,
+                                      MemoryHold* memory) {
+  return Reader(bytes, values_max, memory).Whole(/*packs_parameters=*/true);
 }
 
 const v1::Value& Entry(const v1::Value& map, absl::string_view key) {

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/coding.h"
 #include "core/bolt/packstream.h"
 #include "core/graph/point.h"
 #include "core/graph/temporal.h"
@@ -48,7 +49,8 @@ Packer& Packer::Integer(int64_t value) {
 }
 
 Packer& Packer::Float(double value) {
-  return Byte(0xc1).BigEndian(std::bit_cast<uint64_t>(value), sizeof(value));
+  PutBig64(&Byte(0xc1).out_, std::bit_cast<uint64_t>(value));
+  return *this;
 }
 
 Packer& Packer::String(absl::string_view text) {
@@ -150,8 +152,9 @@ Packer& Packer::Value(const v1::Value& value) {
       Head(0, 0xcc, value.bytes_value().size()).out_.append(value.bytes_value());
       return *this;
     case v1::Value::kListValue:
-      List(static_cast<size_t>(value.list_value().items_size()));
+      List(static_cast<size_t>(value.list_value().items_size() + value.list_value().floats_size()));
       for (const v1::Value& item : value.list_value().items()) Value(item);
+      for (const double item : value.list_value().floats()) Float(item);
       return *this;
     case v1::Value::kMapValue:
       return Properties(value.map_value());

@@ -112,7 +112,7 @@ bool Session::AwaitStatements() {
 v1::ClientRequest Session::UnsettledRequest() const {
   v1::ClientRequest request = *progress_.unsettled;
   if (request.has_query() && !queue_.front().encoded.empty()) {
-    absl::StatusOr<Message> run = Decode(queue_.front().encoded);
+    absl::StatusOr<Message> run = DecodeRequest(queue_.front().encoded);
     GRAPHDB_CHECK(run.ok()) << "it has been decoded before";
     request.mutable_query()->mutable_parameters()->Swap(run->fields[1].mutable_map_value());
   }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/cluster/api/client_call.h"
+#include "core/graph/proto_convert.h"
 #include "prod/rpc/client_service.h"
 
 namespace graphdb::prod {
@@ -20,6 +21,7 @@ void BoltEntry::Handle(v1::ClientRequest request, Reply reply, Backlog backlog) 
     return reply(cluster::ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                                         "the write proxy is shutting down; try another one"));
   }
+  graph::UnpackForEarlierReleases(&request);
   ++running_;
   Reply counted = [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
     if (response.last()) {

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "core/graph/proto_convert.h"
 #include "sim/env/mixing.h"
 #include "sim/env/mutants_on.h"
 
@@ -100,6 +101,8 @@ void ServedRun::Close(uint64_t id) {
 void ServedRun::Send(uint64_t id, v1::ClientRequest request, bolt::Reply reply,
                      bolt::Backlog backlog) {
   if (clients_.at(id).closed) return;
+  // As in the write proxy. Trials read the logged parameters item by item.
+  graph::UnpackForEarlierReleases(&request);
   traffic_.Send(id, {std::move(request), std::move(reply), std::move(backlog),
                      clients_.at(id).connection->agent()});
 }

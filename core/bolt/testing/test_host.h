@@ -29,7 +29,7 @@ class TestHost final : public SessionHost {
 
   void Receive(absl::string_view message) {
     ++unreleased_;
-    session_->Receive({Decode(message), 1, false, std::string(message)});
+    session_->Receive({DecodeRequest(message), 1, false, std::string(message)});
     session_->Advance();
   }
   // Answers the oldest request, and lets the timers fire.

@@ -12,6 +12,7 @@
 #include "core/base/threshold.h"
 #include "core/base/utf8.h"
 #include "core/cluster/api/client_call.h"
+#include "core/graph/proto_convert.h"
 
 namespace graphdb::cluster::live {
 namespace {
@@ -94,6 +95,7 @@ Task<absl::Status> Link::Forward(std::string addresses, v1::ClientRequest reques
   env::RemoteCall call;
   call.address = address;
   call.method = MethodOf(request);
+  graph::UnpackForEarlierReleases(&request);
   call.request = request.SerializeAsString();
   call.timeout = Duration::Milliseconds(timeout_ms) + kWayBack;
   call.backlog = std::move(backlog);

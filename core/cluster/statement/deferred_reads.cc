@@ -59,6 +59,7 @@ absl::Status ReturnedNodes::OnRow(cypher::DatumList row) {
 }
 
 void ReturnedNodes::Note(const cypher::Datum& value) {
+  if (!value.HoldsElements()) return;
   if (value.is_node()) {
     ids_.push_back(value.node()->node.id);
   } else if (value.is_path()) {

@@ -33,7 +33,7 @@ Task<absl::Status> TakeParameters(Statement& statement, v1::QueryRequest* query,
   if (statement.memory().bytes() > kInlineRequestBytesMax()) co_await statement.ToWorker();
   absl::StatusOr<cypher::DatumMap> parameters =
       cypher::ParametersFromProto(query->parameters(), cypher::Limits().nesting_depth_max);
-  if (steps != nullptr) inputs->request_bytes = query->ByteSizeLong();
+  if (steps != nullptr) inputs->request_bytes = statement.query_bytes();
   if (steps == nullptr || inputs->request_bytes > kFingerprintBytesMax) query->clear_parameters();
   co_await statement.ToLoop();
   if (steps != nullptr) steps->Identify(*query);

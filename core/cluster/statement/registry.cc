@@ -20,14 +20,23 @@ constexpr Duration kSweepPeriod = Duration::Milliseconds(100);
 constexpr uint64_t kMemoryPerRequestByte = 8;
 // The parameters of a longer request are measured instead.
 constexpr uint64_t kPlainRequestBytesMax = 8u << 20;
+// A longer request with packed floats might exceed that size without packing. It is measured too,
+// so that packing never raises its charge.
+constexpr uint64_t kPackedRequestBytesMax = 5u << 20;
 // Numbers start at a random point, so that an id from before a restart names no other statement.
 constexpr uint64_t kFirstNumberMax = 1'000'000'000;
 
 // The converted values take about as much as the decoded ones, but three times that if packed.
-uint64_t MemoryOfHugeRequest(const v1::QueryRequest& query) {
+uint64_t MemoryOfRequest(const v1::ClientRequest& request, uint64_t encoded_bytes) {
+  const uint64_t estimated = encoded_bytes * kMemoryPerRequestByte;
+  if (!request.has_query() || encoded_bytes <= kPackedRequestBytesMax) return estimated;
   graph::ProtoSize size;
-  graph::AddSize(query.parameters(), &size);
-  return query.text().size() + 2 * size.bytes + 2 * sizeof(double) * size.values;
+  graph::AddSize(request.query().parameters(), &size);
+  const uint64_t measured =
+      std::max<uint64_t>(encoded_bytes, request.query().text().size() + 2 * size.bytes +
+                                            2 * sizeof(double) * size.values);
+  if (encoded_bytes > kPlainRequestBytesMax) return measured;
+  return size.packed_floats > 0 ? std::min(estimated, measured) : estimated;
 }
 
 std::string Shortened(const std::string& text) {
@@ -73,17 +82,16 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
       cypher::ParametersFromProto(request.metadata(), kMetadataDepthMax).ok()) {
     client.metadata = request.metadata();
   }
+  const uint64_t encoded_bytes = request.ByteSizeLong();  // also caches the sizes of its parts
+  client.query_bytes = static_cast<size_t>(request.query().GetCachedSize());
   const auto entry = std::make_shared<Entry>(env_, budget_, gate_, options_, std::move(client));
   entry->is_query = request.has_query();
   entry->is_begin = request.has_begin();
   entry->started = env_.clock.Monotonic();
   if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
   ArmTimeout(entry, request);
-  const uint64_t encoded_bytes = request.ByteSizeLong();
   entry->is_huge = request.has_query() && encoded_bytes > kPlainRequestBytesMax;
-  entry->request_bytes = entry->is_huge
-                             ? std::max(encoded_bytes, MemoryOfHugeRequest(request.query()))
-                             : encoded_bytes * kMemoryPerRequestByte;
+  entry->request_bytes = MemoryOfRequest(request, encoded_bytes);
   entry->request = std::move(request);
   entry->run = std::move(run);
   entries_.emplace_hint(entries_.end(), entry->statement.number(), entry);

@@ -45,6 +45,7 @@ class Statement {
     uint64_t number = 0;    // rises with each request of the node
     std::string text = {};  // shortened
     v1::MapValue metadata = {};
+    size_t query_bytes = 0;  // of the encoded QueryRequest
   };
 
   class Hop {
@@ -80,6 +81,7 @@ class Statement {
 
   uint64_t number() const { return client_.number; }
   const std::string& text() const { return client_.text; }
+  size_t query_bytes() const { return client_.query_bytes; }
   // That of its transaction. Only on the loop.
   v1::MapValue& metadata() { return (holder_ != nullptr ? holder_ : this)->client_.metadata; }
 

@@ -1,6 +1,8 @@
 #include "core/cypher/api/datum_proto.h"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
@@ -32,49 +34,84 @@ void RelationshipToProto(const graph::Relationship& relationship, v1::Relationsh
   PropertiesToProto(relationship.properties, out->mutable_properties());
 }
 
-absl::StatusOr<Datum> Convert(const v1::Value& value, uint32_t depth_left) {
-  if (depth_left == 0) {
-    return LimitError("nesting_depth_max", "a parameter is nested deeper than nesting_depth_max");
+absl::Status ParameterTooDeep() {
+  return LimitError("nesting_depth_max", "a parameter is nested deeper than nesting_depth_max");
+}
+
+absl::Status Convert(const v1::Value& value, uint32_t depth_left, Datum* out);
+
+// `depth_left` is that of the items.
+absl::Status ConvertList(const v1::ListValue& list, uint32_t depth_left, Datum* out) {
+  const size_t size =
+      static_cast<size_t>(list.items_size()) + static_cast<size_t>(list.floats_size());
+  if (size > 0 && depth_left == 0) return ParameterTooDeep();
+  const auto is_float = [](const v1::Value& item) { return item.has_float_value(); };
+  if (size >= graph::kPackedFloatsMin() &&
+      std::all_of(list.items().begin(), list.items().end(), is_float)) {
+    std::vector<double> floats;
+    floats.reserve(size);
+    for (const v1::Value& item : list.items()) floats.push_back(item.float_value());
+    floats.insert(floats.end(), list.floats().begin(), list.floats().end());
+    *out = Datum::PackedList(graph::PackFloats(std::move(floats)));
+    return absl::OkStatus();
   }
+  DatumList items;
+  items.reserve(size);
+  for (const v1::Value& item : list.items()) {
+    GRAPHDB_RETURN_IF_ERROR(Convert(item, depth_left, &items.emplace_back()));
+  }
+  for (const double item : list.floats()) items.push_back(Datum::Float(item));
+  *out = Datum::List(std::move(items));
+  return absl::OkStatus();
+}
+
+// Of two entries with the same key, the later one counts.
+absl::Status ConvertEntries(const v1::MapValue& map, uint32_t depth_left, DatumMap* entries) {
+  for (const v1::MapEntry& entry : map.entries()) {
+    const auto place = entries->try_emplace(entries->end(), entry.key());
+    GRAPHDB_RETURN_IF_ERROR(Convert(entry.value(), depth_left, &place->second));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Convert(const v1::Value& value, uint32_t depth_left, Datum* out) {
+  if (depth_left == 0) return ParameterTooDeep();
   switch (value.kind_case()) {
     case v1::Value::KIND_NOT_SET:
-      return Datum();
+      *out = Datum();
+      return absl::OkStatus();
     case v1::Value::kBoolValue:
-      return Datum::Boolean(value.bool_value());
+      *out = Datum::Boolean(value.bool_value());
+      return absl::OkStatus();
     case v1::Value::kIntValue:
-      return Datum::Integer(value.int_value());
+      *out = Datum::Integer(value.int_value());
+      return absl::OkStatus();
     case v1::Value::kFloatValue:
-      return Datum::Float(value.float_value());
+      *out = Datum::Float(value.float_value());
+      return absl::OkStatus();
     case v1::Value::kStringValue:
-      return Datum::String(value.string_value());
+      *out = Datum::String(value.string_value());
+      return absl::OkStatus();
     case v1::Value::kBytesValue:
-      return Datum::OfBytes(value.bytes_value());
-    case v1::Value::kListValue: {
-      const v1::ListValue& list = value.list_value();
-      DatumList items;
-      items.reserve(static_cast<size_t>(list.items_size()) +
-                    static_cast<size_t>(list.floats_size()));
-      for (const v1::Value& item : list.items()) {
-        GRAPHDB_ASSIGN_OR_RETURN(Datum datum, Convert(item, depth_left - 1));
-        items.push_back(std::move(datum));
-      }
-      for (const double item : list.floats()) items.push_back(Datum::Float(item));
-      return Datum::List(std::move(items));
-    }
+      *out = Datum::OfBytes(value.bytes_value());
+      return absl::OkStatus();
+    case v1::Value::kListValue:
+      return ConvertList(value.list_value(), depth_left - 1, out);
     case v1::Value::kMapValue: {
       DatumMap entries;
-      for (const v1::MapEntry& entry : value.map_value().entries()) {
-        GRAPHDB_ASSIGN_OR_RETURN(Datum datum, Convert(entry.value(), depth_left - 1));
-        entries[entry.key()] = std::move(datum);
-      }
-      return Datum::Map(std::move(entries));
+      GRAPHDB_RETURN_IF_ERROR(ConvertEntries(value.map_value(), depth_left - 1, &entries));
+      *out = Datum::Map(std::move(entries));
+      return absl::OkStatus();
     }
     case v1::Value::kTemporalValue:
     case v1::Value::kPointValue: {
       const absl::StatusOr<graph::Value> checked = graph::FromProto(value);
-      if (checked.ok()) return FromGraphValue(*checked);
-      return RuntimeError("ArgumentError", "InvalidArgumentValue",
-                          std::string(checked.status().message()));
+      if (!checked.ok()) {
+        return RuntimeError("ArgumentError", "InvalidArgumentValue",
+                            std::string(checked.status().message()));
+      }
+      *out = FromGraphValue(*checked);
+      return absl::OkStatus();
     }
     default:
       return RuntimeError("TypeError", "InvalidArgumentType",
@@ -105,6 +142,9 @@ void ToProto(const Datum& datum, v1::Value* out) {
       out->set_bytes_value(datum.bytes());
       return;
     case Datum::Kind::kList:
+      if (datum.is_packed_list()) {
+        return graph::ToProto(graph::Value::PackedList(datum.packed_list()), out);
+      }
       out->mutable_list_value();
       for (const Datum& item : datum.list()) ToProto(item, out->mutable_list_value()->add_items());
       return;
@@ -163,16 +203,15 @@ void ToProto(const OperatorProfile& profile, v1::OperatorProfile* out) {
 }
 
 absl::StatusOr<Datum> FromProto(const v1::Value& value, uint32_t nesting_depth_max) {
-  return Convert(value, nesting_depth_max);
+  Datum datum;
+  GRAPHDB_RETURN_IF_ERROR(Convert(value, nesting_depth_max, &datum));
+  return datum;
 }
 
 absl::StatusOr<DatumMap> ParametersFromProto(const v1::MapValue& map, uint32_t nesting_depth_max) {
   DatumMap parameters;
-  for (const v1::MapEntry& entry : map.entries()) {
-    GRAPHDB_ASSIGN_OR_RETURN(Datum datum, FromProto(entry.value(), nesting_depth_max));
-    datum.MarkKeptByStatement();
-    parameters[entry.key()] = std::move(datum);
-  }
+  GRAPHDB_RETURN_IF_ERROR(ConvertEntries(map, nesting_depth_max, &parameters));
+  for (auto& [name, value] : parameters) value.MarkKeptByStatement();
   return parameters;
 }
 

@@ -30,10 +30,15 @@ absl::Status WrongKind(const Signature& signature, const Field& field, absl::str
                                    "() must be of the type ", field.type, ", but is ", got));
 }
 
-absl::Status CheckItems(const Signature& signature, const Field& field, const DatumList& items) {
-  for (size_t i = 0; field.kinds.element != kAnyBits && i < items.size(); ++i) {
-    if ((Bit(items[i].kind()) & field.kinds.element) != 0) continue;
-    return WrongKind(signature, field, absl::StrCat("a list with ", WithArticle(items[i].kind())));
+absl::Status CheckItems(const Signature& signature, const Field& field, const Datum& list) {
+  const KindMask accepted = field.kinds.element;
+  if (accepted == kAnyBits ||
+      (list.is_packed_list() && (accepted & Bit(Datum::Kind::kFloat)) != 0)) {
+    return absl::OkStatus();
+  }
+  for (const Datum& item : list.list()) {
+    if ((Bit(item.kind()) & accepted) != 0) continue;
+    return WrongKind(signature, field, absl::StrCat("a list with ", WithArticle(item.kind())));
   }
   return absl::OkStatus();
 }
@@ -91,7 +96,7 @@ absl::StatusOr<bool> BindArguments(const Signature& signature, EvalContext& cont
     if ((Bit(value.kind()) & field.kinds.mask) == 0) {
       GRAPHDB_ASSIGN_OR_RETURN(value, AllProperties(context, value));
     }
-    if (value.is_list()) GRAPHDB_RETURN_IF_ERROR(CheckItems(signature, field, value.list()));
+    if (value.is_list()) GRAPHDB_RETURN_IF_ERROR(CheckItems(signature, field, value));
   }
   return complete;
 }

@@ -18,7 +18,7 @@ absl::Status CheckResult(const Datum& result, const EvalContext& context) {
   if (result.is_string() && result.string().size() > context.limits->string_bytes_max) {
     return LimitError("string_bytes_max", "the result has more bytes than string_bytes_max");
   }
-  if (result.is_list() && result.list().size() > context.limits->list_items_max) {
+  if (result.is_list() && result.list_size() > context.limits->list_items_max) {
     return LimitError("list_items_max", "the result has more items than list_items_max");
   }
   return CheckValue(result, context);
@@ -84,7 +84,7 @@ absl::Status CountCopy(EvalContext& context, const Datum& value) {
     case Datum::Kind::kBytes:
       return CountWork(context, value.bytes().size() / kBytesPerItem);
     case Datum::Kind::kList:
-      return CountWork(context, value.list().size());
+      return CountWork(context, value.list_size());
     case Datum::Kind::kMap:
       return CountWork(context, value.map().size());
     default:

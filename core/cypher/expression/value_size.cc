@@ -20,7 +20,7 @@ absl::Status CountPart(const Datum& part, size_t cell_bytes, EvalContext& contex
 }
 
 size_t BytesWithoutItems(const Datum& value) {
-  if (value.is_list()) return kValueOverheadBytes + value.list().size() * sizeof(Datum);
+  if (value.is_list()) return kValueOverheadBytes + value.list_size() * sizeof(Datum);
   if (value.is_map()) return kValueOverheadBytes + value.map().size() * kMapEntryBytes;
   return value.is_node() || value.is_relationship() ? 0 : value.MemoryBytes();
 }

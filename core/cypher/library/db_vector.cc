@@ -208,7 +208,7 @@ class Nearest {
 
 absl::StatusOr<graph::Vector> QueryVectorOf(const ProcedureCall& call,
                                             const graph::IndexDefinition& index) {
-  const size_t size = call[2].list().size();
+  const size_t size = call[2].list_size();
   if (index.dimensions != 0 && size != index.dimensions) {
     return InvalidArgument(call.name(),
                            absl::StrCat("the query vector has ", size, " dimensions, but index `",
@@ -220,8 +220,7 @@ absl::StatusOr<graph::Vector> QueryVectorOf(const ProcedureCall& call,
                                                      "vector.dimensions_max (",
                                                      graph::kDimensionsMax, ")"));
   }
-  graph::Vector query;
-  for (const Datum& item : call[2].list()) query.push_back(item.number());
+  graph::Vector query = call[2].numbers();
   if (!graph::IsIndexable(query)) {
     return InvalidArgument(call.name(), "the query vector must be finite in single precision");
   }

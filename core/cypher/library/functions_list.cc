@@ -32,7 +32,7 @@ int64_t CodePoints(const std::string& text) {
 }
 
 Result Size(EvalContext&, const Datum* args, size_t) {
-  if (args[0].is_list()) return Datum::Integer(static_cast<int64_t>(args[0].list().size()));
+  if (args[0].is_list()) return Datum::Integer(static_cast<int64_t>(args[0].list_size()));
   if (args[0].is_string()) return Datum::Integer(CodePoints(args[0].string()));
   if (args[0].is_bytes()) return Datum::Integer(std::ssize(args[0].bytes()));
   return BadArgument("size()", args[0]);
@@ -239,6 +239,12 @@ Result EachOrNull(EvalContext& context, const Datum* args, size_t) {
   return Datum::List(std::move(items));
 }
 
+Result ToFloatList(EvalContext& context, const Datum* args, size_t count) {
+  if (!args[0].is_packed_list()) return EachOrNull<ToFloat>(context, args, count);
+  GRAPHDB_RETURN_IF_ERROR(Reserve(context, args[0].list_size() * sizeof(Datum)));
+  return Datum::PackedList(args[0].packed_list());
+}
+
 constexpr FunctionSpec kSpecs[] = {
     {"Scalar", "size(input :: STRING | LIST<ANY>) :: INTEGER",
      "The number of items of a list, or of characters of a string.", Size, kOnShards},
@@ -281,7 +287,7 @@ constexpr FunctionSpec kSpecs[] = {
      "Converts a value to a float, or to null if its type is unsuitable.", OrNull<ToFloat>,
      kOnShards},
     {"List", "toFloatList(input :: LIST<ANY>) :: LIST<FLOAT | NULL>",
-     "Converts each item to a float or null.", EachOrNull<ToFloat>, kOnShards},
+     "Converts each item to a float or null.", ToFloatList, kOnShards},
     {"String", "toString(input :: ANY) :: STRING", "Converts a value to a string.", ToString,
      kOnShards},
     {"String", "toStringOrNull(input :: ANY) :: STRING",

@@ -16,34 +16,30 @@ using Result = absl::StatusOr<Datum>;
 
 using Vectors = std::array<graph::Vector, 2>;
 
-absl::StatusOr<Vectors> VectorsOf(absl::string_view call, const DatumList& a, const DatumList& b) {
+absl::StatusOr<Vectors> VectorsOf(absl::string_view call, const Datum* args) {
+  Vectors vectors = {args[0].numbers(), args[1].numbers()};
+  const auto& [a, b] = vectors;
   if (a.size() != b.size() || a.empty()) {
     return InvalidArgument(call,
                            absl::StrCat("the vectors must have the same number of dimensions, "
                                         "at least 1, but have ",
                                         a.size(), " and ", b.size()));
   }
-  Vectors vectors = {graph::Vector(a.size()), graph::Vector(a.size())};
-  for (size_t i = 0; i < a.size(); ++i) {
-    vectors[0][i] = a[i].number();
-    vectors[1][i] = b[i].number();
-  }
-  if (!std::isfinite(graph::SquaredLength(vectors[0]) + graph::SquaredLength(vectors[1])))
+  if (!std::isfinite(graph::SquaredLength(a) + graph::SquaredLength(b)))
     return InvalidArgument(call, "a vector must be finite");
   return vectors;
 }
 
 Result Cosine(EvalContext&, const Datum* args, size_t) {
   constexpr absl::string_view kName = "vector.similarity.cosine";
-  GRAPHDB_ASSIGN_OR_RETURN(const Vectors both, VectorsOf(kName, args[0].list(), args[1].list()));
+  GRAPHDB_ASSIGN_OR_RETURN(const Vectors both, VectorsOf(kName, args));
   const std::optional<double> score = graph::CosineSimilarity(both[0], both[1]);
   if (!score.has_value()) return InvalidArgument(kName, "a vector cannot have the length 0");
   return Datum::Float(*score);
 }
 
 Result Euclidean(EvalContext&, const Datum* args, size_t) {
-  GRAPHDB_ASSIGN_OR_RETURN(
-      const Vectors both, VectorsOf("vector.similarity.euclidean", args[0].list(), args[1].list()));
+  GRAPHDB_ASSIGN_OR_RETURN(const Vectors both, VectorsOf("vector.similarity.euclidean", args));
   return Datum::Float(graph::EuclideanSimilarity(both[0], both[1]));
 }
 

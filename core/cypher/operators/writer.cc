@@ -66,7 +66,7 @@ absl::StatusOr<graph::Value> Writer::Storable(const std::string& key, const Datu
                         absl::StrCat("property '", key, "' can't hold this ",
                                      absl::AsciiStrToLower(KindName(value.kind()))));
   }
-  if (!value.is_list()) return stored;
+  if (!value.is_list() || value.is_packed_list()) return stored;
   const DatumList& items = value.list();
   const auto is_like_first = [&items](const Datum& item) { return item.kind() == items[0].kind(); };
   if (std::ranges::all_of(items, is_like_first)) return stored;

@@ -21,6 +21,7 @@ constexpr int kTextDepthMax = 200;
 constexpr size_t kBytesMax = size_t{1} << 40;
 
 constexpr size_t kTemporalOrPointBytes = 96;
+constexpr size_t kEmptyListBytes = 40;
 constexpr size_t kEntryCellBytes = 96;
 
 size_t BytesOf(const graph::PropertyMap& properties);
@@ -32,6 +33,7 @@ size_t BytesOf(const graph::Value& value) {
   if (value.is_map()) return BytesOf(value.map());
   if (value.is_temporal() || value.is_point()) return kTemporalOrPointBytes;
   if (!value.is_list()) return 0;
+  if (value.is_packed_list()) return value.list_size() * sizeof(value);
   size_t bytes = 0;
   for (const graph::Value& item : value.list()) bytes += sizeof(item) + BytesOf(item);
   return bytes;
@@ -177,9 +179,11 @@ void AppendText(const Datum& datum, int depth, std::string& out) {
 // What a list or map knows of its parts.
 struct Datum::Summary {
   void Add(const Datum& part, size_t cell_bytes) {
-    const size_t part_bytes = part.MemoryBytes();
-    depth = std::max(depth, 1 + part.depth());
-    holds_elements = holds_elements || part.HoldsElements();
+    const size_t part_bytes = part.kind() <= Kind::kFloat ? 0 : part.MemoryBytes();
+    if (part.kind() >= Kind::kList) {
+      depth = std::max(depth, 1 + part.depth());
+      holds_elements = holds_elements || part.HoldsElements();
+    }
     bytes = std::min(kBytesMax, bytes + cell_bytes + part_bytes);
     const size_t part_held = part_bytes == 0 ? 0 : part.HeldBytes();
     held_bytes = std::min(kBytesMax, held_bytes + cell_bytes + part_held);
@@ -191,7 +195,7 @@ struct Datum::Summary {
   bool holds_elements = false;
 };
 struct Datum::ListData : Summary {
-  DatumList items;
+  graph::ListItems<Datum> content;
 };
 struct Datum::MapData : Summary {
   DatumMap items;
@@ -205,10 +209,17 @@ Datum Datum::OfBytes(std::string v) {
   return Datum(Rep(std::in_place_index<5>, std::make_shared<const std::string>(std::move(v))));
 }
 Datum Datum::List(DatumList v) {
-  Summary summary{.bytes = 40};
+  Summary summary{.bytes = kEmptyListBytes};
   for (const Datum& item : v) summary.Add(item, sizeof(Datum));
-  return Datum(
-      Rep(std::in_place_index<6>, std::make_shared<ListData>(ListData{summary, std::move(v)})));
+  ListData data{summary, graph::ListItems<Datum>(std::move(v))};
+  return Datum(Rep(std::in_place_index<6>, std::make_shared<ListData>(std::move(data))));
+}
+// It is charged for its items, because any reader may cause them to be built.
+Datum Datum::PackedList(graph::PackedFloats v) {
+  graph::ListItems<Datum> content(std::move(v));
+  const Summary summary{.bytes = kEmptyListBytes + content.size() * sizeof(Datum)};
+  ListData data{summary, std::move(content)};
+  return Datum(Rep(std::in_place_index<6>, std::make_shared<ListData>(std::move(data))));
 }
 Datum Datum::Map(DatumMap v) {
   Summary summary{.bytes = 64};
@@ -244,7 +255,7 @@ std::weak_ptr<const void> Datum::PinAddress() const {
 
 uint64_t Datum::revision() const {
   if (is_map()) return Get<7>()->changes;
-  return is_list() ? list().size() : is_string() ? string().size() : 0;
+  return is_list() ? list_size() : is_string() ? string().size() : 0;
 }
 
 bool Datum::IsSoleHolder() const {
@@ -261,7 +272,7 @@ void Datum::AppendItem(Datum item) {
   GRAPHDB_CHECK(IsSoleHolder()) << "a shared list cannot change";
   ListData& data = *Get<6>();
   data.Add(item, sizeof(Datum));
-  data.items.push_back(std::move(item));
+  data.content.mutable_items().push_back(std::move(item));
 }
 
 void Datum::SetEntry(const std::string& key, Datum value) {
@@ -276,7 +287,19 @@ void Datum::SetEntry(const std::string& key, Datum value) {
   ++data.changes;
 }
 
-const DatumList& Datum::list() const { return Get<6>()->items; }
+bool Datum::is_packed_list() const { return is_list() && Get<6>()->content.is_packed(); }
+const DatumList& Datum::list() const { return Get<6>()->content.items(); }
+size_t Datum::list_size() const { return Get<6>()->content.size(); }
+const graph::PackedFloats& Datum::packed_list() const { return Get<6>()->content.floats(); }
+
+std::vector<double> Datum::numbers() const {
+  if (is_packed_list()) return *packed_list();
+  std::vector<double> all;
+  all.reserve(list_size());
+  for (const Datum& item : list()) all.push_back(item.number());
+  return all;
+}
+
 const DatumMap& Datum::map() const { return Get<7>()->items; }
 uint32_t Datum::depth() const {
   return is_list() ? Get<6>()->depth : is_map() ? Get<7>()->depth : 0;
@@ -344,7 +367,8 @@ void Datum::MarkKeptByStatement() {
   const bool nests = depth() > 1;
   if (is_list()) {
     Get<6>()->held_bytes = 0;
-    for (size_t i = 0; nests && i < list().size(); ++i) Get<6>()->items[i].MarkKeptByStatement();
+    if (!nests) return;
+    for (Datum& item : Get<6>()->content.mutable_items()) item.MarkKeptByStatement();
     return;
   }
   Get<7>()->held_bytes = 0;
@@ -408,6 +432,7 @@ Datum FromGraphValue(const graph::Value& value) {
     case graph::Value::Kind::kBytes:
       return Datum::OfBytes(value.bytes());
     case graph::Value::Kind::kList: {
+      if (value.is_packed_list()) return Datum::PackedList(value.packed_list());
       DatumList items;
       items.reserve(value.list().size());
       for (const graph::Value& item : value.list()) items.push_back(FromGraphValue(item));
@@ -415,7 +440,9 @@ Datum FromGraphValue(const graph::Value& value) {
     }
     case graph::Value::Kind::kMap: {
       DatumMap entries;
-      for (const auto& [key, item] : value.map()) entries.emplace(key, FromGraphValue(item));
+      for (const auto& [key, item] : value.map()) {
+        entries.emplace_hint(entries.end(), key, FromGraphValue(item));
+      }
       return Datum::Map(std::move(entries));
     }
     case graph::Value::Kind::kTemporal:
@@ -448,9 +475,14 @@ bool ToGraphValue(const Datum& datum, graph::Value* out) {
       *out = graph::Value::OfBytes(datum.bytes());
       return true;
     case Datum::Kind::kList: {
-      graph::ValueList items(datum.list().size());
-      for (size_t i = 0; i < items.size(); ++i) {
-        if (!ToGraphValue(datum.list()[i], &items[i])) return false;
+      if (datum.is_packed_list()) {
+        *out = graph::Value::PackedList(datum.packed_list());
+        return true;
+      }
+      graph::ValueList items;
+      items.reserve(datum.list_size());
+      for (const Datum& item : datum.list()) {
+        if (!ToGraphValue(item, &items.emplace_back())) return false;
       }
       *out = graph::Value::List(std::move(items));
       return true;

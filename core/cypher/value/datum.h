@@ -88,6 +88,8 @@ class Datum {
   static Datum String(std::string v);
   static Datum OfBytes(std::string v);
   static Datum List(DatumList v);
+  // A list of at least one float (core/graph/list_items.h).
+  static Datum PackedList(graph::PackedFloats v);
   static Datum Map(DatumMap v);
   static Datum Node(NodeRef v) { return Datum(Rep(std::in_place_index<8>, std::move(v))); }
   static Datum Relationship(RelationshipRef v) {
@@ -107,6 +109,7 @@ class Datum {
   bool is_string() const { return kind() == Kind::kString; }
   bool is_bytes() const { return kind() == Kind::kBytes; }
   bool is_list() const { return kind() == Kind::kList; }
+  bool is_packed_list() const;
   bool is_map() const { return kind() == Kind::kMap; }
   bool is_node() const { return kind() == Kind::kNode; }
   bool is_relationship() const { return kind() == Kind::kRelationship; }
@@ -127,7 +130,10 @@ class Datum {
   long double exact_number() const;
   const std::string& string() const { return *Get<4>(); }
   const std::string& bytes() const { return *Get<5>(); }
-  const DatumList& list() const;
+  const DatumList& list() const;  // builds the items of a packed list, unlike the next three
+  size_t list_size() const;
+  const graph::PackedFloats& packed_list() const;
+  std::vector<double> numbers() const;  // of a list of integers and floats
   const DatumMap& map() const;
   const NodeRef& node() const { return Get<8>(); }
   const RelationshipRef& relationship() const { return Get<9>(); }

@@ -7,6 +7,7 @@
 #include "core/base/coding.h"
 #include "core/bolt/inbox.h"
 #include "core/bolt/version.h"
+#include "core/graph/proto_convert.h"
 #include "sim/workload/trials/scripted_session.h"
 #include "sim/workload/trials/trials.h"
 
@@ -106,30 +107,25 @@ void TryNesting(Random& rng, TrialReport& report) {
                 "the limit of 100 is not kept");
 }
 
-// After 800,000 floats, the decoder stores lists of floats in another form.
-void TryDecodedValues(uint32_t floats_before, Random& rng, TrialReport& report) {
+// The decoder may store the lists of floats in the parameters in another form.
+void TryDecodedValues(Random& rng, TrialReport& report) {
   report.BeginCase("a message with lists of floats and a malformed string");
-  std::vector<v1::Value> items(3);
+  std::vector<v1::Value> items(1 + rng.Below(12));
   for (v1::Value& item : items) item.set_float_value(static_cast<double>(rng.Below(100)));
   const v1::Value floats = WireList(items);
-  items[rng.Below(3)] = WireInteger(INT64_MAX);  // as long as a float
-  const std::vector<v1::Value> fields = {floats, floats, WireList(items), floats,
-                                         WireText("a\xffz")};
-  std::string message = "\xb6\x10\xd6";
-  PutBig32(&message, floats_before);
-  message.append(size_t{9} * floats_before, '\xc1');
-  absl::StatusOr<bolt::Message> decoded =
-      bolt::Decode(message + EncodeWireMessage({0x10, fields}, {}, rng).substr(2));
-  if (!report.Expect(decoded.ok() && decoded->fields.size() == 6, "it is not decoded")) return;
-  decoded->fields.erase(decoded->fields.begin());
-  report.ExpectEqual("the string", "a\ufffdz", decoded->fields[4].string_value());
-  for (size_t i = 0; i < 4; ++i) {
-    v1::ListValue& list = *decoded->fields[i].mutable_list_value();
-    for (const double packed : list.floats()) list.add_items()->set_float_value(packed);
-    list.clear_floats();
-    report.Expect(decoded->fields[i].SerializeAsString() == fields[i].SerializeAsString(),
-                  "a list has changed");
-  }
+  items[rng.Below(items.size())] = WireInteger(INT64_MAX);  // as long as a float
+  const v1::Value map = WireMap({{"p", WireList({floats, WireList(items), floats})}});
+  const absl::StatusOr<bolt::Message> decoded =
+      bolt::DecodeRequest(EncodeWireMessage({0x10, {WireText("a\xffz"), map, map}}, {}, rng));
+  if (!report.Expect(decoded.ok() && decoded->fields.size() == 3, "it is not decoded")) return;
+  report.ExpectEqual("the string", "a\ufffdz", decoded->fields[0].string_value());
+  v1::ClientRequest request;
+  *request.mutable_query()->mutable_parameters() = decoded->fields[1].map_value();
+  graph::UnpackForEarlierReleases(&request);
+  const std::string sent = map.map_value().SerializeAsString();
+  report.Expect(request.query().parameters().SerializeAsString() == sent, "a list has changed");
+  report.Expect(decoded->fields[2].map_value().SerializeAsString() == sent,
+                "a list outside the parameters is packed");
 }
 
 void TryHandshake(Random& rng, TrialReport& report) {
@@ -245,11 +241,10 @@ void TryBoltInput(Random& rng, TrialReport& report) {
     TryInputBehindBusySession(rng, report);
     if (i % 4 != 0) continue;
     TryNesting(rng, report);
-    TryDecodedValues(0, rng, report);
+    TryDecodedValues(rng, report);
     TryInputBeforeLogin(rng, report);
   }
   if (rng.Chance(1, 10)) TryLargeInput(rng, report);
-  if (rng.Chance(1, 16)) TryDecodedValues(800'000, rng, report);
 }
 
 }  // namespace graphdb::sim

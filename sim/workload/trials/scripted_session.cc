@@ -52,7 +52,7 @@ void ScriptedSession::Post(absl::string_view name, std::vector<v1::Value> fields
   constexpr uint8_t kGoodbye = 0x02;
   const uint8_t tag = name == "GOODBYE" ? kGoodbye : TagOfRequest(name);
   std::string bytes = EncodeWireMessage({tag, std::move(fields)}, {}, rng_);
-  bolt::Received received{bolt::Decode(bytes), bytes.size()};
+  bolt::Received received{bolt::DecodeRequest(bytes), bytes.size()};
   if (rng_.Chance(1, 2)) received.encoded = std::move(bytes);  // as for a long message
   session_->Receive(std::move(received));
   session_->Advance();
