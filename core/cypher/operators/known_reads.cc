@@ -28,7 +28,9 @@ size_t KnownBytes(const graph::PropertyMap& properties) {
   for (const auto& [name, value] : properties) {
     bytes += kKnownPropertyBytes + name.size() + ContentBytes(value);
     if (!value.is_list()) continue;
-    for (const graph::Value& item : value.list()) bytes += sizeof(item) + ContentBytes(item);
+    bytes += value.list_size() * sizeof(value);
+    if (value.is_packed_list()) continue;
+    for (const graph::Value& item : value.list()) bytes += ContentBytes(item);
   }
   return bytes;
 }
