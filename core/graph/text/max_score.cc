@@ -29,7 +29,7 @@ class TermCursor {
         rarity_(rarity),
         mean_length_(mean_length),
         per_length_(kSaturation * kLengthWeight / mean_length),
-        id_(block_->ids().front()) {}
+        id_(block_->first_id()) {}
 
   // Call it for each clause that has the term, with the product of the boosts that apply.
   void AddBoost(double boost) {
@@ -54,13 +54,13 @@ class TermCursor {
 
   // Moves to the next posting, and past the blocks whose bound is below `needed`.
   void Next(double needed) {
-    if (++index_ == block_->ids().size()) {
+    if (++index_ == block_->size()) {
       index_ = 0;
       for (++block_; block_ != end_ && BlockBound() < needed; ++block_) {
         GRAPHDB_COVER("text.block_skipped");
       }
     }
-    id_ = block_ == end_ ? kNoMoreIds : block_->ids()[index_];
+    id_ = block_ == end_ ? kNoMoreIds : block_->IdAt(index_);
   }
 
   // Moves to the only block that can have `id`, without reading it. Then id() is outdated, and
@@ -78,12 +78,8 @@ class TermCursor {
   }
   void SeekInBlock(uint64_t id) {
     if (id_ >= id) return;
-    const absl::Span<const uint64_t> ids = block_->ids();
-    // The processor cannot predict these comparisons, so the search has no branch on them.
-    for (size_t left = ids.size() - index_; left > 1; left -= left / 2) {
-      index_ += ids[index_ + left / 2 - 1] < id ? left / 2 : 0;
-    }
-    id_ = ids[index_];
+    index_ = block_->Find(id, index_);
+    id_ = block_->IdAt(index_);
   }
 
   bool leads = false;  // every match is in the list of a term that leads

@@ -24,13 +24,28 @@ TEST(PackedListTest, KeepsNumbersOfEveryWidth) {
     const PackedList::Ref list = ListOf(postings);
     size_t seen = 0;
     for (const PackedBlock& block : list->blocks()) {
-      for (size_t i = 0; i < block.ids().size(); ++i, ++seen) {
+      for (size_t i = 0; i < block.size(); ++i, ++seen) {
         ASSERT_EQ(block[i].id, seen);
         ASSERT_EQ(block[i].count, postings[seen].count) << bits;
         ASSERT_EQ(block[i].length, postings[seen].length) << bits;
       }
     }
     EXPECT_EQ(seen, postings.size());
+  }
+}
+
+TEST(PackedListTest, KeepsAndFindsIdsOfEveryDistance) {
+  for (uint32_t bits = 2; bits <= 64; ++bits) {
+    const uint64_t ids[] = {0, 1, (UINT64_MAX >> (64 - bits)) - 1};
+    const PackedList::Ref list =
+        ListOf({{ids[0], 1, 2}, {ids[1], UINT32_MAX, UINT32_MAX}, {ids[2], 3, 4}});
+    const PackedBlock& block = list->blocks()[0];
+    for (size_t i = 0; i < 3; ++i) {
+      ASSERT_EQ(block[i].id, ids[i]) << bits;
+      ASSERT_EQ(block.Find(ids[i], 0), i) << bits;
+    }
+    ASSERT_EQ(block[2].count, 3u) << bits;
+    ASSERT_EQ(block[2].length, 4u) << bits;
   }
 }
 

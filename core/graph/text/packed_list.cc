@@ -45,25 +45,35 @@ void Peak::Cover(const Peak& other) {
 }
 
 PackedBlock::PackedBlock(absl::Span<const Frequency> postings)
-    : last_id_(postings.back().id), size_(static_cast<uint32_t>(postings.size())) {
-  uint32_t all_bits = 0;
+    : first_id_(postings.front().id),
+      last_id_(postings.back().id),
+      size_(static_cast<uint32_t>(postings.size())) {
+  GRAPHDB_CHECK_SIM(std::ranges::is_sorted(postings, {}, &Frequency::id));
+  uint32_t counts = 0;
+  uint32_t lengths = 0;
   for (const Frequency& one : postings) {
-    all_bits |= one.count | one.length;
+    counts |= one.count;
+    lengths |= one.length;
     const double count = one.count;
     peak_.Cover({count, one.length / count});
   }
-  width_ = static_cast<uint32_t>(std::bit_width(all_bits));
+  id_bits_ = static_cast<uint8_t>(std::bit_width(last_id_ - first_id_));
+  id_mask_ = id_bits_ == 0 ? 0 : UINT64_MAX >> (64 - id_bits_);
+  count_bits_ = static_cast<uint8_t>(std::bit_width(counts));
+  length_bits_ = static_cast<uint8_t>(std::bit_width(lengths));
+  posting_bits_ = static_cast<uint8_t>(id_bits_ + count_bits_ + length_bits_);
   std::shared_ptr<uint64_t[]> words = std::make_shared<uint64_t[]>(Words());
-  uint64_t* id = words.get();
   size_t bit = 0;
+  const auto put = [&](uint64_t value, uint8_t bits) {
+    uint64_t* const at = words.get() + bit / 64;
+    at[0] |= value << bit % 64;
+    at[1] |= value >> 1 >> (63 - bit % 64);
+    bit += bits;
+  };
   for (const Frequency& one : postings) {
-    *id++ = one.id;
-    for (const uint64_t value : {one.count, one.length}) {
-      uint64_t* const at = words.get() + size_ + bit / 64;
-      at[0] |= value << bit % 64;
-      at[1] |= value >> 1 >> (63 - bit % 64);
-      bit += width_;
-    }
+    put(one.id - first_id_, id_bits_);
+    put(one.count, count_bits_);
+    put(one.length, length_bits_);
   }
   words_ = std::move(words);
 }
@@ -92,8 +102,8 @@ absl::StatusOr<PackedList::Ref> PackedList::Change(const Ref& list, std::vector<
       continue;
     }
     kept.clear();
-    for (size_t i = 0; i < block.ids().size(); ++i) {
-      if (!std::ranges::binary_search(leaving, block.ids()[i])) kept.push_back(block[i]);
+    for (size_t i = 0; i < block.size(); ++i) {
+      if (!std::ranges::binary_search(leaving, block.IdAt(i))) kept.push_back(block[i]);
     }
     merged.resize(kept.size() + entering.size());
     std::ranges::merge(kept, entering, merged.begin(), {}, &Frequency::id, &Frequency::id);
@@ -107,7 +117,7 @@ absl::StatusOr<PackedList::Ref> PackedList::Change(const Ref& list, std::vector<
 void PackedList::AddTo(absl::string_view key, Postings* postings) const {
   std::string occurrences;
   for (const PackedBlock& block : blocks_) {
-    for (size_t i = 0; i < block.ids().size(); ++i) {
+    for (size_t i = 0; i < block.size(); ++i) {
       const Frequency one = block[i];
       occurrences.clear();
       PutVarint64(&occurrences, one.length);
@@ -119,13 +129,13 @@ void PackedList::AddTo(absl::string_view key, Postings* postings) const {
 
 bool PackedList::Has(uint64_t id) const {
   const auto block = std::ranges::lower_bound(blocks_, id, {}, &PackedBlock::last_id);
-  return block != blocks_.end() && std::ranges::binary_search(block->ids(), id);
+  return block != blocks_.end() && block->IdAt(block->Find(id, 0)) == id;
 }
 
 void PackedList::Append(PackedBlock block) {
-  GRAPHDB_CHECK_SIM(blocks_.empty() || blocks_.back().last_id() < block.ids().front());
+  GRAPHDB_CHECK_SIM(blocks_.empty() || blocks_.back().last_id() < block.first_id());
   peak_.Cover(block.peak());
-  size_ += block.ids().size();
+  size_ += block.size();
   bytes_ += block.bytes();
   blocks_.push_back(std::move(block));
 }

@@ -41,32 +41,50 @@ struct Peak {
 
 class PackedBlock {
  public:
+  // Requires postings whose ids ascend.
   explicit PackedBlock(absl::Span<const Frequency> postings);
 
-  absl::Span<const uint64_t> ids() const { return {words_.get(), size_}; }
+  size_t size() const { return size_; }
+  uint64_t first_id() const { return first_id_; }
   uint64_t last_id() const { return last_id_; }
   const Peak& peak() const { return peak_; }
   size_t bytes() const;
 
+  uint64_t IdAt(size_t i) const { return first_id_ + (BitsFrom(i * posting_bits_) & id_mask_); }
   Frequency operator[](size_t i) const {
-    const uint64_t* const words = words_.get();
-    return {words[i], Bits(2 * i), Bits(2 * i + 1)};
+    const uint64_t both = BitsFrom(i * posting_bits_ + id_bits_);
+    return {IdAt(i), LowBits(both, count_bits_), LowBits(both >> count_bits_, length_bits_)};
+  }
+
+  // The first index from `from` on whose id is at least `id`. Requires that there is one.
+  size_t Find(uint64_t id, size_t from) const {
+    // The processor cannot predict these comparisons, so the search has no branch on them.
+    for (size_t left = size_ - from; left > 1; left -= left / 2) {
+      from += IdAt(from + left / 2 - 1) < id ? left / 2 : 0;
+    }
+    return from;
   }
 
  private:
-  size_t Words() const { return size_ + 2 * size_t{size_} * width_ / 64 + 2; }
-  uint32_t Bits(size_t number) const {
-    const size_t bit = number * width_;
-    const uint64_t* const at = words_.get() + size_ + bit / 64;
-    const uint64_t value = at[0] >> bit % 64 | at[1] << 1 << (63 - bit % 64);
-    return static_cast<uint32_t>(value & ((uint64_t{1} << width_) - 1));
+  static uint32_t LowBits(uint64_t value, uint8_t bits) {
+    return static_cast<uint32_t>(value & ((uint64_t{1} << bits) - 1));
+  }
+  size_t Words() const { return size_t{size_} * posting_bits_ / 64 + 2; }
+  uint64_t BitsFrom(size_t bit) const {
+    const uint64_t* const at = words_.get() + bit / 64;
+    return at[0] >> bit % 64 | at[1] << 1 << (63 - bit % 64);
   }
 
+  uint64_t first_id_;
   uint64_t last_id_;
+  uint64_t id_mask_ = 0;
   Peak peak_;
   uint32_t size_;
-  uint32_t width_ = 0;  // in bits
-  // The ids, and then each count and length in `width_` bits.
+  uint8_t id_bits_ = 0;
+  uint8_t count_bits_ = 0;
+  uint8_t length_bits_ = 0;
+  uint8_t posting_bits_ = 0;  // the sum of the other three
+  // For each posting: the distance of its id from the first one, its count, and its length.
   std::shared_ptr<const uint64_t[]> words_;
 };
 
