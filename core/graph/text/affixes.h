@@ -19,6 +19,7 @@ struct Affixes {
   bool prefixes = false;
 };
 
+// It never removes the whole word.
 void RemoveAffixes(absl::Span<const Affixes> steps, std::string* word);
 
 // The steps of a language, for words whose letters its analyzer has normalized. Empty if it has

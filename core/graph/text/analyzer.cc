@@ -77,6 +77,7 @@ class Analyzer::Tools {
         version_(version),
         letters_(ReplacementsOf(recipe.letters)),
         stem_letters_(ReplacementsOf(recipe.stem_letters)),
+        only_lowers_(recipe.steps == kLower && letters_.empty() && stem_letters_.empty()),
         affixes_(Has(kAffixes) ? AffixesOf(recipe.name) : absl::Span<const Affixes>()),
         tokenizer_(recipe.tokens, version),
         stemmer_(nullptr, sb_stemmer_delete) {
@@ -97,17 +98,14 @@ class Analyzer::Tools {
 
   // Leaves `term` empty for a stop word.
   void MakeTerm(absl::string_view token, std::string* term) const {
-    Spell(Has(kMutation) ? WithoutMutation(token) : token, term);
-    if (term->size() > kTermBytesMax) return Shorten(term);
-    CutAtApostrophe(term);
-    if (Has(kPossessive)) CutPossessive(term);
-    if (Has(kStop) && absl::c_binary_search(kStopWords, absl::string_view(*term))) term->clear();
-    if (term->empty()) return;
-    RemoveAffixes(affixes_, term);
-    // Porter's algorithm would make "us" a "u".
-    if (Has(kStem) && (!Has(kPossessive) || term->size() > 2)) Stem(term);
-    Replace(stem_letters_, term);
-    Shorten(term);
+    if (MakeWord(token, term)) Reduce(term);
+  }
+
+  // Whether MakeTerm would give a term. It overwrites `scratch`.
+  bool HasTerm(absl::string_view token, std::string* scratch) const {
+    if (only_lowers_ && IsAscii(token.front())) return true;
+    if (MakeWord(token, scratch) && !stem_letters_.empty()) Reduce(scratch);
+    return !scratch->empty();
   }
 
   std::string Normalize(absl::string_view text) const {
@@ -120,6 +118,28 @@ class Analyzer::Tools {
 
  private:
   bool Has(Recipe::Step step) const { return (recipe_.steps & step) != 0; }
+
+  // Returns false if `term` is final, because it is empty or too long for a word.
+  bool MakeWord(absl::string_view token, std::string* term) const {
+    Spell(Has(kMutation) ? WithoutMutation(token) : token, term);
+    if (term->size() > kTermBytesMax) {
+      Shorten(term);
+      return false;
+    }
+    CutAtApostrophe(term);
+    if (Has(kPossessive)) CutPossessive(term);
+    if (Has(kStop) && absl::c_binary_search(kStopWords, absl::string_view(*term))) term->clear();
+    return !term->empty();
+  }
+
+  void Reduce(std::string* word) const {
+    RemoveAffixes(affixes_, word);
+    // Porter's algorithm would make "us" a "u".
+    if (Has(kStem) && (!Has(kPossessive) || word->size() > 2)) Stem(word);
+    GRAPHDB_CHECK_SIM(!word->empty()) << "HasTerm requires that a stem is never empty";
+    Replace(stem_letters_, word);
+    Shorten(word);
+  }
 
   void Spell(absl::string_view token, std::string* term) const {
     term->clear();
@@ -157,7 +177,7 @@ class Analyzer::Tools {
 
   void CutAtApostrophe(std::string* term) const {
     if (!Has(kStem) && !Has(kAffixes)) return;
-    absl::StrReplaceAll({{"\u2019", "'"}}, term);
+    if (AsciiPrefixBytes(*term) < term->size()) absl::StrReplaceAll({{"\u2019", "'"}}, term);
     const size_t apostrophe = term->find('\'');
     if (apostrophe == std::string::npos) return;
     if (Has(kApostrophe)) {
@@ -205,6 +225,7 @@ class Analyzer::Tools {
   const uint32_t version_;
   const Replacements letters_;
   const Replacements stem_letters_;
+  const bool only_lowers_;
   const absl::Span<const Affixes> affixes_;
   Tokenizer tokenizer_;
   std::unique_ptr<sb_stemmer, void (*)(sb_stemmer*)> stemmer_;
@@ -246,6 +267,15 @@ uint32_t Analyzer::Analyze(absl::string_view text, Take take) {
     ++position;
   });
   return position;
+}
+
+uint32_t Analyzer::CountTerms(absl::string_view text) {
+  uint32_t terms = 0;
+  std::string scratch;
+  tools_->Divide(text, [&](absl::string_view token) {
+    if (tools_->HasTerm(token, &scratch)) ++terms;
+  });
+  return terms;
 }
 
 bool Analyzer::divides() const { return tools_->divides(); }

@@ -40,7 +40,7 @@ class Analyzer {
   // A term is valid UTF-8 without a zero byte. A stop word leaves a gap in the positions.
   using Take = absl::FunctionRef<void(const std::string& term, uint32_t position)>;
 
-  // Requires IsAnalyzer(name, version).
+  // Requires IsAnalyzer(name, version). It is cheap enough to be called for each document.
   Analyzer(absl::string_view name, uint32_t version);
   ~Analyzer();
   Analyzer(const Analyzer&) = delete;
@@ -48,6 +48,8 @@ class Analyzer {
 
   // Returns the number of positions that the text takes.
   uint32_t Analyze(absl::string_view text, Take take);
+  // The number of terms that Analyze gives, at less cost.
+  uint32_t CountTerms(absl::string_view text);
   // False if the whole text is one term.
   bool divides() const;
   // Spells the text as Analyze spells its terms, but neither divides nor stems it.

@@ -12,6 +12,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/coding.h"
 #include "core/base/utf8.h"
 
 #ifndef __clang_analyzer__  // clang-tidy reads the system's headers
@@ -32,7 +33,18 @@ size_t CharactersOf(absl::string_view text) {
   return static_cast<size_t>(absl::c_count_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
 }
 
-UChar32 TakeCodePoint(absl::string_view* text) {
+size_t AsciiPrefixBytes(absl::string_view text) {
+  constexpr uint64_t kHighBits = 0x8080'8080'8080'8080;
+  size_t bytes = 0;
+  while (bytes + sizeof(uint64_t) <= text.size() &&
+         (LoadFixed64(text.data() + bytes) & kHighBits) == 0) {
+    bytes += sizeof(uint64_t);
+  }
+  while (bytes < text.size() && IsAscii(text[bytes])) ++bytes;
+  return bytes;
+}
+
+UChar32 TakeLongCodePoint(absl::string_view* text) {
   const CodePoint first = DecodeUtf8(*text);
   text->remove_prefix(std::max<size_t>(first.bytes, 1));
   return first.bytes == 0 ? 0xfffd : static_cast<UChar32>(first.value);

@@ -1,6 +1,7 @@
 #include "core/graph/text/postings.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "absl/types/span.h"
@@ -12,60 +13,116 @@ namespace {
 // Between the items of a list, so that a phrase does not match across two of them.
 constexpr uint32_t kItemGap = 100;
 
-using TakeTerm =
-    absl::FunctionRef<void(uint32_t field, const std::string& term, uint64_t position)>;
+// The value of a field, or its items if it is a list.
+absl::Span<const graph::Value> ItemsOfField(const graph::PropertyMap& properties,
+                                            const std::string& field) {
+  const auto found = properties.find(field);
+  if (found == properties.end()) return {};
+  const graph::Value& value = found->second;
+  return value.is_list() ? absl::MakeConstSpan(value.list()) : absl::MakeConstSpan(&value, 1);
+}
 
-Totals AnalyzeAll(Analyzer& analyzer, const std::vector<std::string>& fields,
-                  const graph::PropertyMap& properties, TakeTerm take) {
-  Totals totals(2 * fields.size());
-  for (size_t field = 0; field < fields.size(); ++field) {
-    const auto found = properties.find(fields[field]);
-    if (found == properties.end()) continue;
-    const graph::Value& value = found->second;
+void AppendTotalsOfField(size_t terms, Totals* totals) {
+  totals->push_back(terms > 0 ? 1 : 0);
+  totals->push_back(static_cast<int64_t>(terms));
+}
+
+// The terms of one field with their positions.
+class FieldTerms {
+ public:
+  FieldTerms(Analyzer& analyzer, size_t field, absl::Span<const graph::Value> items) {
     uint64_t first = 0;
-    for (const graph::Value& item :
-         value.is_list() ? absl::MakeConstSpan(value.list()) : absl::MakeConstSpan(&value, 1)) {
+    for (const graph::Value& item : items) {
       if (!item.is_string()) continue;
       const uint32_t positions =
           analyzer.Analyze(item.string(), [&](const std::string& term, uint32_t position) {
-            totals[2 * field] = 1;
-            ++totals[2 * field + 1];
-            take(static_cast<uint32_t>(field), term, first + position);
+            Add(static_cast<char>(field), term, first + position);
           });
       first += positions + kItemGap;
     }
   }
-  return totals;
-}
+
+  size_t size() const { return all_.size(); }
+
+  void GivePostings(TakePosting take) {
+    std::sort(all_.begin(), all_.end(), [this](const Occurrence& a, const Occurrence& b) {
+      if (a.head != b.head) return a.head < b.head;
+      const int order = KeyOf(a).compare(KeyOf(b));
+      return order != 0 ? order < 0 : a.position < b.position;
+    });
+    std::string occurrences;
+    for (auto one = all_.begin(); one != all_.end();) {
+      const Occurrence& first = *one;
+      occurrences.clear();
+      PutVarint64(&occurrences, all_.size());
+      for (uint64_t last = 0; one != all_.end() && HaveOneTerm(first, *one); ++one) {
+        PutVarint64(&occurrences, one->position - std::exchange(last, one->position));
+      }
+      take(KeyOf(first), occurrences);
+    }
+  }
+
+ private:
+  struct Occurrence {
+    uint64_t head;  // the first bytes of the term, which decide most comparisons
+    uint64_t position;
+    size_t key_offset;
+    size_t key_bytes;
+  };
+
+  void Add(char field, const std::string& term, uint64_t position) {
+    std::array<char, sizeof(uint64_t)> head{};
+    term.copy(head.data(), head.size());
+    all_.push_back({LoadBig64(head.data()), position, keys_.size(), term.size() + 2});
+    keys_.push_back(field);
+    keys_.append(term).push_back('\0');
+  }
+
+  absl::string_view KeyOf(const Occurrence& one) const {
+    return {keys_.data() + one.key_offset, one.key_bytes};
+  }
+  bool HaveOneTerm(const Occurrence& a, const Occurrence& b) const {
+    return a.head == b.head && KeyOf(a) == KeyOf(b);
+  }
+
+  std::vector<Occurrence> all_;
+  std::string keys_;  // their term keys
+};
 
 }  // namespace
 
+Totals ForEachPosting(Analyzer& analyzer, const std::vector<std::string>& fields,
+                      const graph::PropertyMap& properties, TakePosting take) {
+  Totals totals;
+  for (size_t field = 0; field < fields.size(); ++field) {
+    FieldTerms terms(analyzer, field, ItemsOfField(properties, fields[field]));
+    terms.GivePostings(take);
+    AppendTotalsOfField(terms.size(), &totals);
+  }
+  return totals;
+}
+
 Document DocumentOf(Analyzer& analyzer, const std::vector<std::string>& fields,
                     const graph::PropertyMap& properties) {
-  std::vector<std::pair<std::string, uint64_t>> terms;
   Document document;
-  document.totals = AnalyzeAll(analyzer, fields, properties,
-                               [&](uint32_t field, const std::string& term, uint64_t position) {
-                                 terms.emplace_back(TermKey(field, term), position);
-                               });
-  std::sort(terms.begin(), terms.end());
-  uint64_t last = 0;
-  for (auto& [key, position] : terms) {
-    const size_t field = static_cast<uint8_t>(key[0]);
-    std::string& occurrences =
-        document.occurrences.try_emplace(document.occurrences.end(), std::move(key))->second;
-    if (occurrences.empty()) {
-      PutVarint64(&occurrences, static_cast<uint64_t>(document.totals[2 * field + 1]));
-      last = 0;
-    }
-    PutVarint64(&occurrences, position - std::exchange(last, position));
-  }
+  const auto add = [&document](absl::string_view key, absl::string_view occurrences) {
+    document.occurrences.emplace_hint(document.occurrences.end(), key, occurrences);
+  };
+  document.totals = ForEachPosting(analyzer, fields, properties, add);
   return document;
 }
 
 Totals TotalsOf(Analyzer& analyzer, const std::vector<std::string>& fields,
                 const graph::PropertyMap& properties) {
-  return AnalyzeAll(analyzer, fields, properties, [](uint32_t, const std::string&, uint64_t) {});
+  Totals totals;
+  for (const std::string& field : fields) {
+    size_t terms = 0;
+    for (const graph::Value& item : ItemsOfField(properties, field)) {
+      if (item.is_string()) terms += analyzer.CountTerms(item.string());
+    }
+    AppendTotalsOfField(terms, &totals);
+  }
+  return totals;
 }
 
 void AddTotals(const Totals& more, int64_t factor, Totals* sum) {

@@ -28,7 +28,12 @@ struct Document {
   Totals totals;
 };
 
-// It reads the strings and the lists of strings among the properties that `fields` names.
+using TakePosting = absl::FunctionRef<void(absl::string_view key, absl::string_view occurrences)>;
+
+// Gives `take` the postings of an element in the order of their keys, and returns its totals. It
+// reads the strings and the lists of strings among the properties that `fields` names.
+Totals ForEachPosting(Analyzer& analyzer, const std::vector<std::string>& fields,
+                      const graph::PropertyMap& properties, TakePosting take);
 Document DocumentOf(Analyzer& analyzer, const std::vector<std::string>& fields,
                     const graph::PropertyMap& properties);
 // The same totals, at less cost.

@@ -3,7 +3,6 @@
 #include <re2/re2.h>
 #include <unicode/uchar.h>
 #include <unicode/uscript.h>
-#include <unicode/utext.h>
 
 #include <algorithm>
 #include <string>
@@ -34,10 +33,15 @@ constexpr char kCompound[] =
     R"([awn](?:[._-][awn])*@[awn](?:[.-][awn])+|[aw][&@][aw]|[aw](?:'[aw])+|(?:a\.){2,})"
     R"(|[awn](?:\.[awn])+|(?:[awn][-_/.,])?n(?:[-_/.,][awn][-_/.,]n)*(?:[-_/.,][awn])?|[awnc])";
 
-std::unique_ptr<const RE2> NewLongestMatcher(const char* expression) {
-  RE2::Options options(RE2::Latin1);
-  options.set_longest_match(true);
-  return std::make_unique<const RE2>(expression, options);
+// Compiling an expression takes longer than analyzing a document, so each is compiled once.
+template <const char* kExpression>
+const RE2& LongestMatcher() {
+  static const RE2* const kMatcher = [] {
+    RE2::Options options(RE2::Latin1);
+    options.set_longest_match(true);
+    return new RE2(kExpression, options);
+  }();
+  return *kMatcher;
 }
 
 // How a run of such characters becomes tokens.
@@ -65,13 +69,6 @@ Run RunOf(UChar32 code_point, Tokens tokens, uint32_t version) {
   return singles ? Run::kSingles : Run::kWhole;
 }
 
-UBreakIterator* OpenWordBreaks() {
-  UErrorCode status = U_ZERO_ERROR;
-  UBreakIterator* const breaks = ubrk_open(UBRK_WORD, "", nullptr, 0, &status);
-  GRAPHDB_CHECK(U_SUCCESS(status)) << u_errorName(status);
-  return breaks;
-}
-
 void DivideCharacters(absl::string_view text, bool pairs, Tokenizer::Take take) {
   for (absl::string_view end; !text.empty(); TakeCodePoint(&text)) {
     end = text;
@@ -80,18 +77,6 @@ void DivideCharacters(absl::string_view text, bool pairs, Tokenizer::Take take) 
     take(text.substr(0, text.size() - end.size()));
     if (end.empty()) break;
   }
-}
-
-bool HasEmoji(absl::string_view text) {
-  constexpr UChar32 kKeycap = 0x20e3;
-  while (!text.empty()) {
-    const UChar32 one = TakeCodePoint(&text);
-    if (one == kKeycap || u_hasBinaryProperty(one, UCHAR_EXTENDED_PICTOGRAPHIC) ||
-        u_hasBinaryProperty(one, UCHAR_EMOJI_PRESENTATION)) {
-      return true;
-    }
-  }
-  return false;
 }
 
 // 'a' for a letter, 'n' for a digit, 'c' for a Chinese or Japanese character, a joining sign as
@@ -106,7 +91,8 @@ char ShapeOf(UChar32 code_point) {
   return alone ? 'c' : 'a';
 }
 
-void DivideClassic(const RE2& compounds, absl::string_view text, Tokenizer::Take take) {
+void DivideClassic(absl::string_view text, Tokenizer::Take take) {
+  const RE2& compounds = LongestMatcher<kCompound>();
   // A run of letters and digits is one piece: 'n' with a digit, and otherwise 'w' if it is longer
   // than one letter.
   std::string shapes;
@@ -138,15 +124,10 @@ void DivideClassic(const RE2& compounds, absl::string_view text, Tokenizer::Take
 }  // namespace
 
 Tokenizer::Tokenizer(Tokens tokens, uint32_t version)
-    : tokens_(tokens),
-      version_(version),
-      breaks_(tokens <= Tokens::kWordsAndAddresses ? OpenWordBreaks() : nullptr) {
-  if (tokens == Tokens::kClassic) matcher_ = NewLongestMatcher(kCompound);
-  if (tokens == Tokens::kWordsAndAddresses) matcher_ = NewLongestMatcher(kAddress);
-}
+    : tokens_(tokens), version_(version), words_(/*emoji_are_words=*/version > 1) {}
 
 void Tokenizer::Divide(absl::string_view text, Take take) {
-  if (tokens_ == Tokens::kClassic) return DivideClassic(*matcher_, text, take);
+  if (tokens_ == Tokens::kClassic) return DivideClassic(text, take);
   if (tokens_ != Tokens::kWordsAndAddresses) return DivideRuns(text, take);
   for (const absl::string_view part : absl::StrSplit(text, absl::ByAnyChar(" \t\r\n"))) {
     DivideAddresses(part, take);
@@ -154,11 +135,12 @@ void Tokenizer::Divide(absl::string_view text, Take take) {
 }
 
 void Tokenizer::DivideAddresses(absl::string_view text, Take take) {
+  const RE2& addresses = LongestMatcher<kAddress>();
   re2::StringPiece found;
   size_t done = 0;
   while (
       text.size() <= kAddressBytesMax &&
-      matcher_->Match({text.data(), text.size()}, done, text.size(), RE2::UNANCHORED, &found, 1)) {
+      addresses.Match({text.data(), text.size()}, done, text.size(), RE2::UNANCHORED, &found, 1)) {
     const auto start = static_cast<size_t>(found.data() - text.data());
     DivideRuns(text.substr(done, start - done), take);
     take(text.substr(start, found.size()));
@@ -168,6 +150,9 @@ void Tokenizer::DivideAddresses(absl::string_view text, Take take) {
 }
 
 void Tokenizer::DivideRuns(absl::string_view text, Take take) {
+  const bool is_one_run = tokens_ <= Tokens::kWordsAndAddresses &&
+                          AsciiPrefixBytes(text) == text.size() && !absl::StrContains(text, '@');
+  if (is_one_run) return words_.Divide(text, take);
   while (!text.empty()) {
     absl::string_view rest = text;
     const Run run = RunOf(TakeCodePoint(&rest), tokens_, version_);
@@ -177,26 +162,10 @@ void Tokenizer::DivideRuns(absl::string_view text, Take take) {
     }
     const absl::string_view part = text.substr(0, text.size() - rest.size());
     if (run == Run::kWhole) take(part);
-    if (run == Run::kWords) DivideWords(part, take);
+    if (run == Run::kWords) words_.Divide(part, take);
     if (run >= Run::kSingles) DivideCharacters(part, run == Run::kPairs, take);
     text = rest;
   }
-}
-
-void Tokenizer::DivideWords(absl::string_view text, Take take) {
-  UErrorCode status = U_ZERO_ERROR;
-  UText source = UTEXT_INITIALIZER;
-  utext_openUTF8(&source, text.data(), static_cast<int64_t>(text.size()), &status);
-  UBreakIterator* const breaks = breaks_.getAlias();
-  ubrk_setUText(breaks, &source, &status);
-  GRAPHDB_CHECK(U_SUCCESS(status)) << u_errorName(status);
-  for (int32_t begin = 0, end = 0; (end = ubrk_next(breaks)) != UBRK_DONE; begin = end) {
-    const absl::string_view part =
-        text.substr(static_cast<size_t>(begin), static_cast<size_t>(end - begin));
-    const bool is_word = ubrk_getRuleStatus(breaks) >= UBRK_WORD_NONE_LIMIT;
-    if (is_word || (version_ > 1 && HasEmoji(part))) take(part);
-  }
-  utext_close(&source);
 }
 
 }  // namespace graphdb::text

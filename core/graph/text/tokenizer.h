@@ -3,14 +3,11 @@
 // One thread at a time.
 #pragma once
 
-#include <re2/re2.h>
-#include <unicode/ubrk.h>
-
 #include <cstdint>
-#include <memory>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
+#include "core/graph/text/word_breaker.h"
 
 namespace graphdb::text {
 
@@ -36,12 +33,10 @@ class Tokenizer {
  private:
   void DivideAddresses(absl::string_view text, Take take);
   void DivideRuns(absl::string_view text, Take take);
-  void DivideWords(absl::string_view text, Take take);
 
   const Tokens tokens_;
   const uint32_t version_;
-  icu::LocalUBreakIteratorPointer breaks_;
-  std::unique_ptr<const RE2> matcher_;  // of compounds or addresses, if the tokens have them
+  WordBreaker words_;
 };
 
 }  // namespace graphdb::text

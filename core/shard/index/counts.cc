@@ -43,10 +43,13 @@ absl::Status CountTerms(const v1::ShardIndex& index, absl::string_view key,
   GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(index, key, record));
   if (!applies || (step < 0 && GRAPHDB_MUTANT("rule-X9.subtracts-totals"))) return absl::OkStatus();
   GRAPHDB_RETURN_IF_ERROR(CheckAnalyzer(index));
-  GRAPHDB_ASSIGN_OR_RETURN(const graph::Node element, DecodeElement(key, record));
+  const auto is_field = [&index](absl::string_view name) {
+    return absl::c_linear_search(index.properties(), name);
+  };
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::PropertyMap properties,
+                           DecodeSomeProperties(key, record, is_field));
   text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
-  const text::Totals totals =
-      text::TotalsOf(analyzer, NamesOf(index.properties()), element.properties);
+  const text::Totals totals = text::TotalsOf(analyzer, NamesOf(index.properties()), properties);
   for (size_t i = 0; i < totals.size(); ++i) (*counts)[NameOfTotal(index, i)] += step * totals[i];
   return absl::OkStatus();
 }

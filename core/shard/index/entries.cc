@@ -42,9 +42,7 @@ void DeriveTrigrams(const v1::ShardIndex& index, const graph::PropertyMap& prope
 
 void DeriveTerms(const v1::ShardIndex& index, const graph::PropertyMap& properties, TakeKey take) {
   text::Analyzer analyzer(index.analyzer(), index.analyzer_version());
-  const text::Document document =
-      text::DocumentOf(analyzer, NamesOf(index.properties()), properties);
-  for (const auto& [key, occurrences] : document.occurrences) take(key, occurrences);
+  text::ForEachPosting(analyzer, NamesOf(index.properties()), properties, take);
 }
 
 bool ListsLabel(const v1::ShardIndex& index, absl::string_view label) {
