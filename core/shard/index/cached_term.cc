@@ -13,6 +13,14 @@
 
 namespace graphdb::shard {
 
+absl::StatusOr<absl::string_view> TermKeyAt(absl::string_view position) {
+  const size_t end = position.find('\0', 1);
+  if (end == absl::string_view::npos) {
+    return absl::DataLossError("an entry of a full-text index is malformed");
+  }
+  return position.substr(0, end + 1);
+}
+
 bool LentTerms::complete() const {
   return std::ranges::all_of(terms, [](const auto& one) { return one.second.complete(); });
 }

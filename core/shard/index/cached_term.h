@@ -27,13 +27,22 @@ struct CachedTerm {
   uint32_t index_number = 0;
 };
 
+using CachedTerms = std::map<std::string, CachedTerm>;  // by term key
+
+// The term key with which a position in a full-text index begins; kDataLoss if it has none.
+absl::StatusOr<absl::string_view> TermKeyAt(absl::string_view position);
+
 struct LentTerms {
   bool complete() const;
   size_t postings() const;
 
-  std::map<std::string, CachedTerm> terms;  // one for each term key of the search
+  CachedTerms terms;  // one for each term key of the search
   // All between the timestamp of the search and those of the terms, and possibly others.
   RecentCommits::Commits commits;
+
+  // The search sets these two if it reads postings from the index.
+  size_t missed_postings = 0;
+  uint32_t index_number = 0;
 };
 
 // Moves terms to the timestamp of a search, by looking up the elements that were written between.

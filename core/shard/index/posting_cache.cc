@@ -1,6 +1,7 @@
 #include "core/shard/index/posting_cache.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "core/base/check.h"
 #include "core/base/cover.h"
@@ -19,6 +20,7 @@ constexpr size_t kBytesPerCachedTerm = 256;  // beside its key and its list
 // Loading a list again costs less than updating it for more elements than these two allow.
 constexpr Threshold kUpdatedKeysMin{"updated-term-keys", 16};
 constexpr size_t kPostingsPerUpdatedKey = 4;
+constexpr Threshold kMissesBeforeFirstPass{"load-ahead-misses", 8'192};  // postings
 
 // Unset unless every pattern is a single term.
 std::optional<LentTerms> BlankTermsOf(const v1::TermSearch& search) {
@@ -39,6 +41,10 @@ std::optional<LentTerms> BlankTermsOf(const v1::TermSearch& search) {
 bool IsWorthUpdating(const CachedTerm& term, const RecentCommits& commits, Timestamp from) {
   return from >= commits.complete_above() &&
          commits.KeysAbove(from) <= kUpdatedKeysMin() + term.list->size() / kPostingsPerUpdatedKey;
+}
+
+size_t BytesOfCachedTerm(const std::string& key, const CachedTerm& term) {
+  return kBytesPerCachedTerm + key.size() + term.rest.size() + term.list->bytes();
 }
 
 bool Improves(const CachedTerm& term, const CachedTerm& known) {
@@ -92,6 +98,13 @@ const PostingCache::Index* PostingCache::FindOrBegin(const SearchContext& contex
   return context.ts >= found->second.commits.complete_above() ? &found->second : nullptr;
 }
 
+PostingCache::Index* PostingCache::IndexOf(uint64_t loan) {
+  for (auto& [name, index] : indexes_) {
+    if (index.serial == loan) return &index;
+  }
+  return nullptr;
+}
+
 CachedTerm PostingCache::LendTerm(const Index& index, const std::string& key, Timestamp ts) {
   const auto entry = entries_.find({index.serial, key});
   if (entry == entries_.end()) return {};
@@ -105,9 +118,11 @@ CachedTerm PostingCache::LendTerm(const Index& index, const std::string& key, Ti
 }
 
 void PostingCache::TakeBack(uint64_t loan, LentTerms lent) {
-  if (loan <= cleared_serials_) return;
+  Index* const index = IndexOf(loan);
+  if (index == nullptr) return;
+  index->missed_postings += lent.missed_postings;
   for (auto& [key, term] : lent.terms) {
-    if (term.list != nullptr) Keep({loan, key}, std::move(term));
+    if (term.list != nullptr) Keep({loan, key}, std::move(term), uses_.end());
   }
   while (bytes_ > bytes_max_) {
     GRAPHDB_COVER("shard.cached_term_evicted");
@@ -115,14 +130,51 @@ void PostingCache::TakeBack(uint64_t loan, LentTerms lent) {
   }
 }
 
-void PostingCache::Keep(Name name, CachedTerm term) {
-  const size_t bytes =
-      kBytesPerCachedTerm + name.second.size() + term.rest.size() + term.list->bytes();
+// Later passes cost no more than the searches have spent without them, so they do little harm if
+// writes keep outdating their terms or the cache is too small.
+bool PostingCache::BeginPass(uint64_t loan) {
+  Index* const index = IndexOf(loan);
+  if (index == nullptr || index->in_pass ||
+      index->missed_postings < std::max(kMissesBeforeFirstPass(), index->last_pass_entries)) {
+    return false;
+  }
+  index->in_pass = true;
+  return true;
+}
+
+bool PostingCache::AddAhead(uint64_t loan, CachedTerms terms) {
+  const Index* const index = IndexOf(loan);
+  if (index == nullptr) return false;
+  GRAPHDB_CHECK(index->in_pass);
+  for (auto& [key, term] : terms) {
+    GRAPHDB_CHECK(term.complete());
+    if (term.as_of < index->commits.complete_above()) return false;
+    Name name(loan, key);
+    const auto known = entries_.find(name);
+    const size_t others = bytes_ - (known == entries_.end() ? 0 : known->second.bytes);
+    if (others + BytesOfCachedTerm(key, term) > bytes_max_) return false;
+    Keep(std::move(name), std::move(term), uses_.begin());
+  }
+  GRAPHDB_CHECK_LE(bytes_, bytes_max_);
+  return true;
+}
+
+void PostingCache::EndPass(uint64_t loan, size_t entries_read) {
+  Index* const index = IndexOf(loan);
+  if (index == nullptr) return;
+  GRAPHDB_CHECK(index->in_pass);
+  index->in_pass = false;
+  index->missed_postings = 0;
+  index->last_pass_entries = entries_read;
+}
+
+void PostingCache::Keep(Name name, CachedTerm term, Uses::iterator use) {
+  const size_t bytes = BytesOfCachedTerm(name.second, term);
   // One term must not displace all others.
   if (bytes > bytes_max_ / 2) return;
   const auto [found, is_new] = entries_.try_emplace(std::move(name));
   Entry& entry = found->second;
-  if (is_new) entry.use = uses_.insert(uses_.end(), &found->first);
+  if (is_new) entry.use = uses_.insert(use, &found->first);
   if (!is_new && !Improves(term, entry.term)) return;
   entry.term = std::move(term);
   bytes_ += bytes;
@@ -141,11 +193,16 @@ void PostingCache::OnBatch(const env::KvBatch& batch) {
 }
 
 void PostingCache::Clear() {
+  if (workers_ != nullptr && !entries_.empty()) {
+    auto old = std::make_unique<std::pair<Entries, Uses>>(std::move(entries_), std::move(uses_));
+    workers_->Run(
+        env::Workers::Lane::kBackground, "postings.free",
+        [old = std::move(old)]() mutable { old.reset(); }, [] {});
+  }
   indexes_.clear();
   uses_.clear();
   entries_.clear();
   bytes_ = 0;
-  cleared_serials_ = serials_;
 }
 
 void PostingCache::FollowSchema(uint64_t revision) {

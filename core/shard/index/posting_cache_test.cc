@@ -7,6 +7,8 @@
 #include <cstdlib>
 #include <iostream>
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,6 +22,7 @@
 #include "core/graph/text/ranking.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/search_aids.h"
+#include "core/shard/index/term_loader.h"
 #include "core/shard/planted.h"
 #include "core/shard/stored_read.h"
 #include "core/shard/testing/machine.h"
@@ -47,10 +50,12 @@ class History final : public ThresholdOverride {
  public:
   explicit History(uint64_t seed)
       : rng_(seed), bytes_max_(rng_.Chance(1, 4) ? 500 + rng_.Below(5'000) : 1 << 20) {
-    for (const char* const name : {"block-postings", "counted-cached-postings"}) {
+    for (const char* const name : {"block-postings", "counted-cached-postings", "load-ahead-misses",
+                                   "load-ahead-postings"}) {
       thresholds_[name] = 1 + rng_.Below(8);
     }
     if (rng_.Chance(1, 2)) thresholds_["recent-commit-keys"] = 1 + rng_.Below(10);
+    thresholds_["load-ahead-steps"] = 1 + rng_.Below(200);
     threshold_override = this;
     index_.relationships = rng_.Chance(1, 3);
     m_.on_batch = [this](const env::KvBatch& batch) { cache_.OnBatch(batch); };
@@ -74,10 +79,11 @@ class History final : public ThresholdOverride {
 
   // Returns the first wrong answer, or nothing.
   std::string Play() {
-    for (uint64_t id = 1; id < kIds; ++id) Write(id, now_ += 4);
+    WriteAll();
     for (uint64_t round = 0; round < kRounds; ++round) {
       if (rng_.Chance(1, 2)) WriteSome();
       if (rng_.Chance(1, 20)) cache_.Clear();
+      ContinuePasses(rng_.Below(30));
       const uint64_t ts = rng_.Chance(2, 3) ? now_ : now_ - rng_.Below(30);
       const std::string query = DrawQuery(2);
       const uint32_t best = rng_.Chance(1, 8) ? rng_.Below(100) : 1 + rng_.Below(3);
@@ -92,6 +98,21 @@ class History final : public ThresholdOverride {
     return "";
   }
 
+  void WriteAll() {
+    for (uint64_t id = 1; id < kIds; ++id) Write(id, now_ += 4);
+  }
+
+  // Runs so many jobs of the passes that searches have begun.
+  void ContinuePasses(uint64_t jobs) {
+    for (; jobs > 0 && !passes_.empty(); --jobs) {
+      Pass& pass = passes_.back();
+      const bool useful = cache_.AddAhead(pass.loan, pass.loader.LoadSome(*pass.snapshot).value());
+      if (useful && !pass.loader.done()) continue;
+      cache_.EndPass(pass.loan, pass.loader.entries_read());
+      passes_.pop_back();
+    }
+  }
+
   // The journal ends, but no element changes.
   void Idle() { m_.RaiseFloors(now_ += 100, 0); }
   Ranking SearchNow(const std::string& query) { return Search(query, now_, 3); }
@@ -99,6 +120,12 @@ class History final : public ThresholdOverride {
   bool HasRoom() const { return bytes_max_ == 1 << 20; }
 
  private:
+  struct Pass {
+    uint64_t loan;
+    std::unique_ptr<env::KvReader> snapshot;
+    TermLoader loader;
+  };
+
   // The first letters are much more common than the last.
   std::string DrawWord() { return {static_cast<char>('a' + rng_.Below(1 + rng_.Below(12)))}; }
 
@@ -188,6 +215,12 @@ class History final : public ThresholdOverride {
     return FirstOf(text::Rank(query, all).value(), best);
   }
 
+  std::unique_ptr<env::KvReader> CopyOfEngine() const {
+    auto copy = std::make_unique<storage::MemoryKv>();
+    copy->mutable_map() = m_.engine().map();
+    return copy;
+  }
+
   // Some loans come back late, as from a slow worker.
   v1::SearchResult Ask(const v1::SearchNodes& search, uint64_t ts, uint32_t entries_max) {
     StoredRead read;
@@ -202,6 +235,12 @@ class History final : public ThresholdOverride {
     options.bytes_max = 1 << 20;
     options.aids = &aids;
     const auto answer = ReadStored(m_.engine(), read, Timestamp(ts), options);
+    if (aids.terms.has_value() && aids.terms->missed_postings > 0 && cache_.BeginPass(loan)) {
+      passes_.push_back(
+          {loan, CopyOfEngine(),
+           TermLoader({kShard, Timestamp(ts), aids.terms->index_number, index_.relationships,
+                       rng_.Chance(1, 4) ? nullptr : aids.superseded})});
+    }
     if (aids.terms.has_value()) loans_.emplace_back(loan, *std::move(aids.terms));
     for (; !loans_.empty() && rng_.Chance(5, 6); loans_.pop_back()) {
       cache_.TakeBack(loans_.back().first, std::move(loans_.back().second));
@@ -278,6 +317,7 @@ class History final : public ThresholdOverride {
   Machine m_;
   PostingCache cache_{bytes_max_};
   std::vector<std::pair<uint64_t, LentTerms>> loans_;
+  std::vector<Pass> passes_;
   std::map<uint64_t, Documents> versions_;  // by id, and then by timestamp
   uint64_t now_ = 100;
 };
@@ -297,7 +337,8 @@ TEST(PostingCacheTest, RankingsAreThoseOfTheModel) {
   }
   for (const char* const probe :
        {"shard.cached_posting_changed", "shard.cached_term_evicted", "shard.cached_terms_ranked",
-        "shard.recent_commit_forgotten", "text.block_skipped", "text.term_only_probed"}) {
+        "shard.recent_commit_forgotten", "shard.term_loaded_ahead", "text.block_skipped",
+        "text.term_only_probed"}) {
     EXPECT_GT(CoverCounts()[probe], 0u) << probe;
   }
 }
@@ -306,13 +347,27 @@ TEST(PostingCacheTest, EveryGuardIsNeeded) {
   for (const char* const mutant :
        {"rule-X9.adds-cached", "rule-X9.removes-cached", "rule-X9.older-search",
         "rule-X9.begins-with-journal", "rule-X9.forgotten-commits", "rule-X9.cached-whole-shard",
-        "rule-X9.bounds-of-other-terms", "rule-X9.bounds-of-probed-terms"}) {
+        "rule-X9.bounds-of-other-terms", "rule-X9.bounds-of-probed-terms",
+        "rule-X9.loads-live-postings", "rule-X9.loads-whole-terms"}) {
     PlantMutant(mutant);
     bool found = false;
     for (uint64_t seed = 1; seed < 100 && !found; ++seed) found = !History(seed).Play().empty();
     PlantMutant("");
     EXPECT_TRUE(found) << mutant;
   }
+}
+
+TEST(PostingCacheTest, APassLoadsTermsThatNobodyHasSearchedFor) {
+  uint64_t seed = 1;
+  while (!History(seed).HasRoom()) ++seed;
+  History history(seed);
+  history.WriteAll();
+  for (const char* const word : {"a", "d", "e", "f"}) history.SearchNow(word);
+  history.ContinuePasses(UINT64_MAX);
+  CoverCounts().clear();
+  EXPECT_EQ(history.SearchNow("b c"), history.ExpectedNow("b c"));
+  EXPECT_EQ(CoverCounts()["shard.postings_read"], 0u);
+  EXPECT_EQ(CoverCounts()["shard.cached_term_loaded"], 0u);
 }
 
 TEST(PostingCacheTest, TermsOutliveTheJournal) {

@@ -34,14 +34,6 @@ constexpr Threshold kCountedCachedPostings{"counted-cached-postings", 128};
 constexpr SearchLimits kRankingLimits{100'000, 32u << 20};
 constexpr uint64_t kShardRankingStepsMax = 10'000'000;
 
-absl::StatusOr<absl::string_view> TermAt(absl::string_view position) {
-  const size_t end = position.find('\0', 1);
-  if (end == absl::string_view::npos) {
-    return absl::DataLossError("an entry of a full-text index is malformed");
-  }
-  return position.substr(0, end + 1);
-}
-
 class PostingsPage {
  public:
   // `superseded` may be null.
@@ -55,7 +47,7 @@ class PostingsPage {
     EntryWalker walker(context_, PropertyPrefix(context_.shard, index.number()));
     VersionReader versions(context_.reader, TagOfElements(index.relationships()));
     const auto check = [&](const VisibleEntry& entry) -> absl::Status {
-      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view term, TermAt(entry.position));
+      GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view term, TermKeyAt(entry.position));
       return IsLive(index, term, entry, versions).status();
     };
     std::string at(from_);
@@ -64,7 +56,7 @@ class PostingsPage {
         GRAPHDB_ASSIGN_OR_RETURN(at, walker.SeekLive(std::max(at, range.begin), range.end, check));
         if (at.empty() || IsFull()) return at;
         if (at >= range.end) break;
-        GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view found, TermAt(at));
+        GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view found, TermKeyAt(at));
         const std::string term(found);
         if (selector_.Wants(term)) {
           GRAPHDB_ASSIGN_OR_RETURN(
@@ -363,6 +355,8 @@ class CachedSearch {
     if (!next.complete()) {
       GRAPHDB_COVER("shard.cached_term_loaded");
       GRAPHDB_ASSIGN_OR_RETURN(auto more, page.ReadFrequencies(index_, key, &next.rest));
+      lent_.missed_postings += more.size();
+      lent_.index_number = index_.number();
       GRAPHDB_ASSIGN_OR_RETURN(next.list, text::PackedList::Change(next.list, {}, std::move(more)));
     }
     page.AddVisits(lookups);  // only now, so that every page reads something

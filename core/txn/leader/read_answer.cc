@@ -147,9 +147,11 @@ class SnapshotWithSpans final : public env::KvReader {
   void ReturnSpans() {
     if (lender_ != nullptr) lender_->TakeBack(*spans_);
   }
+  // Nothing may be read afterwards.
+  std::unique_ptr<env::KvReader> Release() { return std::move(snapshot_); }
 
  private:
-  const std::unique_ptr<env::KvReader> snapshot_;
+  std::unique_ptr<env::KvReader> snapshot_;
   storage::DeadSpans* const lender_;  // may be null
   const std::unique_ptr<storage::DeadSpans> spans_;
 };
@@ -210,7 +212,7 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
       },
       [large, &cache = replica.cache(), nodes = replica.options().nodes] {
         cache.TakeBack(*large->cache);
-        large->loan.Return(large->read);
+        large->loan.Return(large->read, large->snapshot->Release());
         large->snapshot->ReturnSpans();
         if (nodes != nullptr) nodes->TakeBack(*large->nodes);
       }});

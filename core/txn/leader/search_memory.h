@@ -36,10 +36,14 @@ class SearchLoan {
   shard::SearchAids* aids() { return &aids_; }
   // Notes what the search has found. Any thread.
   void Note(const absl::StatusOr<v1::ReadResponse>& answer);
-  void Return(const shard::StoredRead& read);
+  // With the snapshot that the search has read, it may go on to load further terms from it.
+  void Return(const shard::StoredRead& read, std::unique_ptr<env::KvReader> snapshot = nullptr);
 
  private:
+  void ReturnTerms(const v1::TermSearch& search, std::unique_ptr<env::KvReader> snapshot);
+
   std::shared_ptr<SearchMemory> memory_;
+  ShardId shard_;
   Timestamp ts_;
   shard::SearchAids aids_;
   std::string name_;  // of the vectors or the superseded elements
