@@ -55,6 +55,7 @@ txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env,
   out.vector_cache_bytes = options.read_cache_bytes / 2 / options.num_shards;
   out.posting_cache_bytes = options.read_cache_bytes / 2 / options.num_shards;
   if (options.read_cache_bytes > 0) out.cache_files = env.cache_files;
+  out.workers = env.workers;
   if (env.workers != nullptr) out.take_snapshot = [&kv = env.kv] { return kv.Snapshot(); };
   return out;
 }

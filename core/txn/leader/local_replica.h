@@ -32,7 +32,7 @@ class LocalReplica {
         cache_(cache),
         searches_(std::make_shared<SearchMemory>(
             SearchMemory{{options_.vector_cache_bytes, options_.cache_files},
-                         shard::PostingCache(options_.posting_cache_bytes)})) {}
+                         shard::PostingCache(options_.posting_cache_bytes, options_.workers)})) {}
 
   const ShardLeaderOptions& options() const { return options_; }
   const env::KvEngine& engine() const { return engine_; }

@@ -43,6 +43,7 @@
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "core/env/time.h"
+#include "core/env/workers.h"
 #include "core/graph/node_program.h"
 #include "core/shard/shard_map.h"
 #include "core/shard/shard_state_machine.h"
@@ -111,6 +112,8 @@ struct ShardLeaderOptions {
   size_t vector_cache_bytes = 0;
   size_t posting_cache_bytes = 0;
   env::CacheFiles* cache_files = nullptr;  // may be null
+  // They fill and free the posting cache, which no request waits for. May be null.
+  env::Workers* workers = nullptr;
 };
 
 namespace shard_event {
