@@ -134,6 +134,27 @@ class LargeTransactionTest : public testing::Test {
   LargeTransactionTest() { PlantMutant(""); }
 };
 
+TEST_F(LargeTransactionTest, OnlyALoneTransactionOfASingleNodeTakesOneEntry) {
+  ToyOptions options = Options(1);
+  options.only_node = true;
+  Cluster cluster(options);
+  const auto is_cut = [&cluster](uint64_t first, uint64_t count) {
+    const uint64_t before = CoverCounts()["txn.cut_into_pieces"];
+    EXPECT_EQ(cluster.Run(Nodes(first, count)), absl::OkStatus());
+    return CoverCounts()["txn.cut_into_pieces"] > before;
+  };
+  EXPECT_FALSE(is_cut(1, 30));
+  EXPECT_EQ(cluster.NodesAmong(30), 3);
+  EXPECT_TRUE(is_cut(100, 100));
+  const Cluster::Outcome other = Cluster::Start(cluster.gateway, Increment);
+  EXPECT_TRUE(is_cut(200, 30));
+  EXPECT_EQ(cluster.Await(other).status(), absl::OkStatus());
+  cluster.RunFor(Duration::Seconds(30));
+  EXPECT_TRUE(is_cut(300, 30));
+  cluster.RunFor(Duration::Seconds(31));
+  EXPECT_FALSE(is_cut(400, 30));
+}
+
 TEST_F(LargeTransactionTest, AHubIsCreatedAndDeletedInPieces) {
   for (const uint32_t shards : {1u, 3u}) {
     Cluster cluster(Options(shards));

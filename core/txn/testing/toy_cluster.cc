@@ -53,6 +53,7 @@ Task<absl::StatusOr<IdBlock>> ToyGateway::AllocateIds(uint32_t count) {
 Instant ToyGateway::Now() const { return cluster_.Now(); }
 
 uint32_t ToyGateway::ClusterVersion() const { return cluster_.options().version; }
+bool ToyGateway::IsOnlyNode() const { return cluster_.options().only_node; }
 
 Task<void> ToyGateway::Sleep(Duration duration) {
   Completion<void> done;

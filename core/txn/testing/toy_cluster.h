@@ -43,6 +43,7 @@ struct ToyOptions {
   ShardLeaderOptions leader;
   uint32_t version = shard::kFirstClusterVersion;
   TransactionLimits limits;
+  bool only_node = false;  // what the gateways are told
 };
 
 class ToyCluster;
@@ -56,6 +57,7 @@ class ToyGateway final : public ShardClient {
   Task<void> Sleep(Duration duration) override;
   Instant Now() const override;
   uint32_t ClusterVersion() const override;
+  bool IsOnlyNode() const override;
   const shard::ShardMap& map() const override;
   Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Schema() override { co_return schema_; }
 
