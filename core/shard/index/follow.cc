@@ -18,6 +18,7 @@
 #include "core/shard/index/label_records.h"
 #include "core/shard/index/scan_marks.h"
 #include "core/shard/large_schema.h"
+#include "core/shard/live_side.h"
 #include "core/shard/records.h"
 
 namespace graphdb::shard {
@@ -151,7 +152,15 @@ absl::Status FollowLargeSchema(const env::KvReader& reader, ShardId shard, const
   return absl::OkStatus();
 }
 
+// Until it has its totals, a search of a full-text index analyzes every element. A shard that does
+// not count now must not hold the index back.
+bool AwaitsTotals(const v1::ShardStateRecord& state, const v1::ShardIndex& index) {
+  return index.entries() == v1::ShardIndex::TERMS && !state.indexes().counted() &&
+         ServesClients(state) && !state.import().copying();
+}
+
 uint32_t PercentBuilt(const v1::ShardStateRecord& state, const v1::ShardIndex& index) {
+  if (index.built() && AwaitsTotals(state, index)) return 99;
   if (index.built() || index.cursor().empty()) return index.built() ? 100 : 0;
   const uint32_t at = storage::SlotOfKey(index.cursor()).value();
   uint32_t all = 0;
@@ -171,8 +180,11 @@ void ReportProgress(const v1::ShardStateRecord& state, const Indexes& named,
     if (index.number() == kLabelIndexNumber) by_name[""].push_back(&index);
     for (const std::string& name : index.names()) by_name[name].push_back(&index);
   }
+  const auto is_ready = [&state](const v1::ShardIndex* one) {
+    return one->built() && !AwaitsTotals(state, *one);
+  };
   for (const auto& [name, indexes] : by_name) {
-    if (absl::c_all_of(indexes, [](const v1::ShardIndex* one) { return one->built(); })) continue;
+    if (absl::c_all_of(indexes, is_ready)) continue;
     uint32_t sum = 0;
     for (const v1::ShardIndex* const index : indexes) sum += PercentBuilt(state, *index);
     reply->add_unbuilt(name);
@@ -247,7 +259,9 @@ absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
     GRAPHDB_ASSIGN_OR_RETURN(*reply->mutable_schema(), StoredSchema(reader, shard));
   }
   *reply->mutable_scan_marks() = state.indexes().scan_marks();
-  if (FindUnbuilt(state.indexes()) == nullptr) return absl::OkStatus();
+  const auto awaits = [&state](const v1::ShardIndex& one) { return AwaitsTotals(state, one); };
+  if (FindUnbuilt(state.indexes()) == nullptr && absl::c_none_of(state.indexes().indexes(), awaits))
+    return absl::OkStatus();
   LoadedIndexes loaded(reader, shard, state.indexes());
   for (const v1::ShardIndex& index : state.indexes().indexes()) {
     // A text index may have built its other half.
