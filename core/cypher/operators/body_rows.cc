@@ -9,9 +9,12 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 
 namespace graphdb::cypher {
 namespace {
+
+constexpr Threshold kSharingRowsMax{"subquery-rows", 1024};
 
 void MoveRow(Batch& from, size_t i, Batch* to) {
   std::move(from.row(i), from.row(i) + from.width(), to->Add());
@@ -40,6 +43,8 @@ class GivenRows : public Operator {
 
 }  // namespace
 
+size_t SharingRowsMax() { return kSharingRowsMax(); }
+
 std::vector<const PlanNode*> StepsOf(const PlanNode& plan) {
   std::vector<const PlanNode*> steps = {&plan};
   while (!steps.back()->children.empty() && StepAs<UnionNode>(*steps.back()) == nullptr) {
@@ -63,7 +68,11 @@ bool MayDependOnRows(const absl::Status& status) {
 }
 
 BodyRows::BodyRows(ExecutionContext& context, const SubqueryNode& plan, OuterRows outer)
-    : context_(context), plan_(plan), outer_(outer), rows_(plan.body_width), charge_(context) {
+    : context_(context),
+      query_(plan.query),
+      outer_(outer),
+      rows_(plan.body_width),
+      charge_(context) {
   GRAPHDB_CHECK(plan.numbers_rows && outer.count > 0);
   for (size_t i = 0; i < outer.count; ++i) {
     std::copy_n(outer.row(i), plan.width, rows_.Add());
@@ -71,9 +80,14 @@ BodyRows::BodyRows(ExecutionContext& context, const SubqueryNode& plan, OuterRow
   }
 }
 
+BodyRows::BodyRows(ExecutionContext& context, const ForeachNode& plan)
+    : context_(context), query_(nullptr), rows_(plan.body_width), charge_(context) {
+  GRAPHDB_CHECK(plan.numbers_rows);
+}
+
 BodyRows::BodyRows(const BodyRows& body, Batch rows)
     : context_(body.context_),
-      plan_(body.plan_),
+      query_(body.query_),
       outer_(body.outer_),
       rows_(std::move(rows)),
       charge_(context_) {}
@@ -82,7 +96,7 @@ Task<absl::Status> BodyRows::Pass(const PlanNode& step, size_t memory_bytes_max)
   const auto* const project = StepAs<ProjectNode>(step);
   std::vector<size_t> numbers;
   for (size_t i = 0; project != nullptr && i < rows_.rows(); ++i) numbers.push_back(NumberOf(i));
-  context_.eval().outer_rows[plan_.query->number] = outer_.row(0);
+  if (query_ != nullptr) context_.eval().outer_rows[query_->number] = outer_.row(0);
   context_.substitute = {
       step.children[0].get(),
       std::make_unique<GivenRows>(context_, std::exchange(rows_, Batch(step.width)))};
@@ -114,10 +128,10 @@ Task<absl::Status> BodyRows::Pass(const PlanNode& step, size_t memory_bytes_max)
 void BodyRows::RestoreOuterSlots(const ProjectNode& project, const std::vector<size_t>& numbers) {
   GRAPHDB_CHECK_EQ(rows_.rows(), numbers.size());
   for (size_t i = 0; i < numbers.size(); ++i) SetNumber(i, numbers[i]);
-  for (size_t k = 0; k < project.exprs.size(); ++k) {
+  for (size_t k = 0; query_ != nullptr && k < project.exprs.size(); ++k) {
     const Expr& expr = *project.exprs[k];
     if (expr.kind != ExprKind::kOuter || GRAPHDB_MUTANT("rule-Q3.own-imports")) continue;
-    GRAPHDB_CHECK_EQ(expr.slot2, plan_.query->number);
+    GRAPHDB_CHECK_EQ(expr.slot2, query_->number);
     for (size_t i = 0; i < numbers.size(); ++i) {
       rows_.row(i)[project.slots[k]] = outer_.row(numbers[i])[expr.slot];
     }

@@ -1,4 +1,5 @@
-// BodyRows: the rows of many runs of a subquery's body, which pass through its operators together.
+// BodyRows: the rows of many runs of the body of a subquery or a FOREACH, which pass through its
+// operators together.
 //
 // A *step* is an operator on the way from the body's argument to its result. The planner has given
 // the rows of such a body a further slot, their last one. It holds the number of the outer row.
@@ -40,10 +41,19 @@ bool IsLocalStep(const PlanNode& step);
 // Whether the data of a row or a limit may have caused the error, unlike a conflict or an outage.
 bool MayDependOnRows(const absl::Status& status);
 
+// How many runs of a body share their reads.
+size_t SharingRowsMax();
+// What is only done to save time must not take the memory that the statement needs.
+inline bool MayShareReads(const ExecutionContext& context) {
+  return context.memory_used() <= context.limits().memory_bytes_max / 4;
+}
+
 class BodyRows {
  public:
   // Begins with the outer rows, which outlive it. Requires SubqueryNode::numbers_rows.
   BodyRows(ExecutionContext& context, const SubqueryNode& plan, OuterRows outer);
+  // Begins without rows. Requires ForeachNode::numbers_rows.
+  BodyRows(ExecutionContext& context, const ForeachNode& plan);
   // Begins with `rows`, for an inner plan of the same body.
   BodyRows(const BodyRows& body, Batch rows);
 
@@ -64,7 +74,7 @@ class BodyRows {
   void SortByNumber();
 
   ExecutionContext& context_;
-  const SubqueryNode& plan_;
+  const Query* const query_;  // null for a FOREACH, which imports nothing
   const OuterRows outer_;
   Batch rows_;
   MemoryCharge charge_;  // of rows_, once they have passed a step

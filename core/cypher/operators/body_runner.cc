@@ -6,26 +6,17 @@
 #include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/status_macros.h"
-#include "core/base/threshold.h"
 #include "core/cypher/operators/body_effects.h"
 #include "core/cypher/operators/caching_transaction.h"
 #include "core/cypher/operators/read_ahead.h"
 #include "core/cypher/operators/subquery.h"
 
 namespace graphdb::cypher {
-namespace {
-
-// So many rows share their reads.
-constexpr Threshold kSharingRowsMax{"subquery-rows", 1024};
-
-}  // namespace
 
 Task<absl::Status> BodyRunner::Run(const Batch& rows, Mode mode) {
-  for (size_t first = 0; first < rows.rows(); first += kSharingRowsMax()) {
-    const OuterRows outer{&rows, first, std::min(kSharingRowsMax(), rows.rows() - first)};
-    // What is only done to save time must not take the memory that the statement needs.
-    const bool shares = plan_.numbers_rows && outer.count > 1 &&
-                        context_.memory_used() <= context_.limits().memory_bytes_max / 4;
+  for (size_t first = 0; first < rows.rows(); first += SharingRowsMax()) {
+    const OuterRows outer{&rows, first, std::min(SharingRowsMax(), rows.rows() - first)};
+    const bool shares = plan_.numbers_rows && outer.count > 1 && MayShareReads(context_);
     if (shares && mode == Mode::kTogether &&
         CanRunTogether(plan_, outer, *context_.eval().parameters)) {
       GRAPHDB_COVER("query.body_ran_together");

@@ -95,6 +95,7 @@ class BodyDraw {
     }
     std::string text = absl::StrCat("UNWIND [", absl::StrJoin(rows, ", "), "] AS row ");
     text += Fill(Pick({"", "", "", "MATCH (#n {k: row.x}) ", "MATCH ({k: row.x})-[#r]-(#n) "}));
+    if (!in_transactions && random_.Chance(1, 2)) return text + Loop() + "RETURN row.x";
     const std::string imports = Variables("row");
     scoped_ = random_.Chance(2, 3);
     const std::string body = Body();
@@ -122,6 +123,14 @@ class BodyDraw {
     names.insert(names.end(), nodes_.begin(), nodes_.end());
     names.insert(names.end(), relationships_.begin(), relationships_.end());
     return absl::StrJoin(names, ", ");
+  }
+
+  std::string Loop() {
+    std::string text = nodes_.empty() ? "[#X, #X]" : Pick({"[#X, #X]", "[#N.v]", "keys(#N)"});
+    text = Fill(absl::StrCat("FOREACH (item IN ", text, " | "));
+    text += Fill(Pick({"MERGE (#n#L {k: item}) ", "MERGE (#n#L {k: #X}) "}));
+    for (uint64_t left = random_.Below(4); left > 0; --left) text += Fill("#W ");
+    return text + ") ";
   }
 
   std::string Body() {
@@ -278,7 +287,7 @@ TEST(BodyRunnerTest, RandomBodiesHaveTheEffectOfOneRunForEachRow) {
   if (first == last) return;
   for (const char* probe : {"body_ran_together", "body_read_ahead", "batch_repeated_in_turn",
                             "search_was_known", "expand_was_known", "known_search_forgotten",
-                            "known_reads_dropped", "read_ahead_gave_up"}) {
+                            "known_reads_dropped", "read_ahead_gave_up", "loop_read_ahead"}) {
     EXPECT_GT(CoverCounts()[absl::StrCat("query.", probe)], 20u) << probe;
   }
 }
@@ -319,6 +328,18 @@ TEST(BodyRunnerTest, TheRowsOfABatchShareTheirReads) {
       ASSERT_TRUE(result.ok()) << result.status();
       EXPECT_LE(graph.read_calls, 8) << start << end;
     }
+  }
+  for (const std::string& text : std::vector<std::string>{
+           "FOREACH (i IN range(0, 199) | MERGE (p:P {id: 2 * i}) SET p.n = i)",
+           "MATCH (:P)-->(n) WITH collect(n) AS l FOREACH (n IN l | SET n.seen = true)",
+           rows + ends + "FOREACH (x IN CASE WHEN row.a > 3 THEN [1] END | MERGE (a)-[:T]->(b))",
+           rows + "MERGE (a:P {id: row.id}) "
+                  "FOREACH (t IN [row.a, row.b] | MERGE (g:Tag {id: t}) MERGE (a)-[:HAS]->(g))"}) {
+    MemoryGraph graph = people;
+    graph.read_calls = 0;
+    const absl::StatusOr<QueryResult> result = RunQuery(graph, text);
+    ASSERT_TRUE(result.ok()) << result.status();
+    EXPECT_LE(graph.read_calls, 8) << text;
   }
 }
 

@@ -455,6 +455,9 @@ struct SubqueryNode : PlanNode {
 struct ForeachNode : PlanNode {
   const ForeachClause* loop = nullptr;
   int argument = 0;
+  // As in SubqueryNode. It is false inside a body that has the further slot already.
+  bool numbers_rows = false;
+  size_t body_width = 0;
   GRAPHDB_PLAN_NODE_METHODS;
   GRAPHDB_PLAIN_ACCESS
 };

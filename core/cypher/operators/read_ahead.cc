@@ -95,6 +95,35 @@ class Rehearsal {
     co_return true;
   }
 
+  Task<absl::Status> RunItems(const ForeachNode& loop, OuterRows outer,
+                              std::span<const Datum> items) {
+    BodyRows body(context_, loop);
+    MemoryCharge charge(context_);
+    Writer writer(context_);
+    Datum list;
+    for (size_t i = 0; i < outer.count && body.rows().rows() < SharingRowsMax(); ++i) {
+      if (i > 0) {
+        std::vector<Datum> row(outer.row(i), outer.row(i) + loop.width);
+        GRAPHDB_CO_ASSIGN_OR_RETURN(list, co_await writer.Value(*loop.loop->list, row.data()));
+        list = CoerceToList(std::move(list));
+        if (list.is_null()) continue;
+        items = list.list();
+      }
+      items = items.first(std::min(items.size(), SharingRowsMax() - body.rows().rows()));
+      const size_t bytes = list.HeldBytes() + items.size() * loop.body_width * sizeof(Datum);
+      if (context_.memory_used() + bytes > memory_bytes_max_) break;
+      GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(bytes));
+      for (const Datum& item : items) {
+        Datum* const row = body.rows().Add();
+        std::copy_n(outer.row(i), loop.width, row);
+        row[loop.loop->slot] = item;
+        body.SetNumber(body.rows().rows() - 1, i);
+      }
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1 + items.size()));
+    }
+    co_return (co_await Run(*loop.children[1], body)).status();
+  }
+
  private:
   // What a step would create stays null, so the later steps read nothing for it.
   txn::AsyncOr<bool> Imitate(const PlanNode& step, BodyRows& body) {
@@ -194,16 +223,26 @@ class Rehearsal {
 };
 // NOLINTEND(misc-no-recursion)
 
+absl::Status IgnoreErrorOfRows(absl::Status status) {
+  if (!MayDependOnRows(status)) return status;
+  GRAPHDB_COVER("query.read_ahead_gave_up");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 Task<absl::Status> ReadAhead(ExecutionContext& context, const SubqueryNode& plan, OuterRows outer) {
   const Unobserved unobserved(context);
   Rehearsal rehearsal(context);
   BodyRows body(context, plan, outer);
-  const absl::Status status = (co_await rehearsal.Run(*plan.children[1], body)).status();
-  if (!MayDependOnRows(status)) co_return status;
-  GRAPHDB_COVER("query.read_ahead_gave_up");
-  co_return absl::OkStatus();
+  co_return IgnoreErrorOfRows((co_await rehearsal.Run(*plan.children[1], body)).status());
+}
+
+Task<absl::Status> ReadAhead(ExecutionContext& context, const ForeachNode& plan, OuterRows outer,
+                             std::span<const Datum> items) {
+  const Unobserved unobserved(context);
+  Rehearsal rehearsal(context);
+  co_return IgnoreErrorOfRows(co_await rehearsal.RunItems(plan, outer, items));
 }
 
 }  // namespace graphdb::cypher

@@ -4,12 +4,16 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/operators/body_runner.h"
+#include "core/cypher/operators/caching_transaction.h"
+#include "core/cypher/operators/read_ahead.h"
 #include "core/cypher/operators/writer.h"
 
 namespace graphdb::cypher {
@@ -85,26 +89,49 @@ class Foreach : public EagerOperator {
  protected:
   Task<absl::Status> Apply(std::vector<Batch>& batches) override {
     for (Batch& batch : batches) {
+      Sharing sharing;
       for (size_t i = 0; i < batch.rows(); ++i) {
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await Loop(batch.row(i)));
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await Loop(batch, i, sharing));
       }
     }
     co_return absl::OkStatus();
   }
 
  private:
-  Task<absl::Status> Loop(Datum* row) {
+  // The reads that have been made ahead for the next runs of the body.
+  struct Sharing {
+    std::optional<CachingTransaction> cache;
+    size_t runs_left = 0;
+  };
+
+  Task<absl::Status> Loop(Batch& batch, size_t i, Sharing& sharing) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Datum list,
-                                co_await ListOf(context_, *plan_.loop->list, row));
+                                co_await ListOf(context_, *plan_.loop->list, batch.row(i)));
     if (list.is_null()) co_return absl::OkStatus();
     MemoryCharge charge(context_);
     GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(list.HeldBytes()));
-    for (const Datum& item : list.list()) {
-      Batch one(plan_.width);
-      one.Add(row)[plan_.loop->slot] = item;
+    for (std::span<const Datum> items = list.list(); !items.empty(); items = items.subspan(1)) {
+      if (sharing.runs_left == 0) {
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await Share({&batch, i, batch.rows() - i}, items, sharing));
+      }
+      --sharing.runs_left;
+      Batch one(plan_.body_width);
+      Datum* const row = one.Add();
+      std::copy_n(batch.row(i), plan_.width, row);
+      row[plan_.loop->slot] = items.front();
       GRAPHDB_CO_RETURN_IF_ERROR(co_await PassThrough(context_, plan_, 1, plan_.argument, &one));
     }
     co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> Share(OuterRows outer, std::span<const Datum> items, Sharing& sharing) {
+    sharing.cache.reset();
+    sharing.runs_left = SharingRowsMax();
+    const bool has_many = sharing.runs_left > 1 && outer.count + items.size() > 2;
+    if (!plan_.numbers_rows || !has_many || !MayShareReads(context_)) co_return absl::OkStatus();
+    GRAPHDB_COVER("query.loop_read_ahead");
+    sharing.cache.emplace(context_);
+    co_return co_await ReadAhead(context_, plan_, outer, items);
   }
 
   const ForeachNode& plan_;

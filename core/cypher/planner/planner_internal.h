@@ -147,7 +147,7 @@ class Planner {
   // For the next pattern, as Pattern::counted_except. It may have further slots.
   std::optional<std::set<int>> counted_except_;
   bool after_batches_ = false;  // CALL { } IN TRANSACTIONS has been planned
-  bool numbers_rows_ = false;   // inside a subquery with SubqueryNode::numbers_rows
+  bool numbers_rows_ = false;   // inside the body of a node with numbers_rows
   std::set<int> bound_;         // slots of the current layout
   absl::Status status_;
 };

@@ -104,7 +104,11 @@ PlanPtr Planner::Plan(PlanPtr plan, const ForeachClause& loop) {
   node->loop = &loop;
   node->argument = arguments_++;
   bound_.insert(loop.slot);
+  node->numbers_rows = options_.optimize && !numbers_rows_;
+  const bool numbers_rows = std::exchange(numbers_rows_, numbers_rows_ || node->numbers_rows);
+  node->body_width = static_cast<size_t>(Width());
   node->children.push_back(PlanInner(*loop.body, node->argument));
+  numbers_rows_ = numbers_rows;
   return node;
 }
 
