@@ -9,6 +9,7 @@ from typing import Callable, Iterator, NamedTuple
 from bench import agreement
 from bench.contest import CSV_FILE, Contest, Result, Work
 from bench.processes import WAIT_SECONDS_MAX, Failure
+from bench.suites import neo4j_idioms
 
 _BATCHES = (1000, 10_000)
 _CLIENTS = {1: "1 client", 16: "16 clients"}
@@ -389,6 +390,20 @@ def cluster(data: Data) -> Workloads:
         yield Workload(f"Three nodes: {workload.title}", workload.result, kind)
 
 
+def idioms(data: Data) -> Workloads:
+    contest = data.contest
+    data.need_graph()
+    contest.execute(*neo4j_idioms.SCHEMA, _AWAIT)
+    contest.check_indexes("City")
+    for title, (source, text) in neo4j_idioms.FOR_ROWS.items():
+        rows = range(contest.persons // 5)
+        result = contest.bulk(Work([_UNWIND + text], source, batch=1000), rows, 4)
+        yield Workload(f"Idiom: {title}, {len(rows):,} rows", result, Kind.UNCOUNTED)
+    for title, text in neo4j_idioms.FOR_THE_GRAPH.items():
+        yield Workload(f"Idiom: {title}", contest.each(Work([text], mode="auto"), 1),
+                       Kind.UNCOUNTED)
+
+
 def restart(data: Data) -> Workloads:
     contest = data.contest
     if data.is_new("vectors"):
@@ -404,4 +419,4 @@ Group = Callable[[Data], Workloads]
 # In the order in which they must run. A restart is last, because it discards Neo4j's compiled code.
 GROUPS: dict[str, Group] = {group.__name__.replace("_", "-"): group for group in (
     nodes, csv, relationships, scans, reads, beside_writes, transactions, writes, updates, schema,
-    delete, full_text, vectors, cluster, large_text, large_vectors, restart)}
+    delete, full_text, vectors, cluster, idioms, large_text, large_vectors, restart)}
