@@ -37,6 +37,7 @@ class AccessChooser {
     }
     Access best = Scan(node, label);
     if (!optimize_) return best;
+    if (label.empty()) OfferDynamicLabel(node, &best);
     OfferSeeks(node, node.tests, &best);
     for (const Disjunction& disjunction : node.disjunctions) Offer(Union(node, disjunction), &best);
     return best;
@@ -67,6 +68,24 @@ class AccessChooser {
     for (const graph::IndexDefinition& index : statistics_.indexes()) {
       if (!index.relationships) Offer(Seek(node, tests, index), best);
     }
+  }
+
+  // The label is not known yet, so it is taken to have one of the indexes of any label. A shard
+  // that finds no such index scans the label.
+  void OfferDynamicLabel(const PatternNode& node, Access* best) const {
+    const auto is_known = [this](const NodeTest& test) { return are_bound_(test.needs); };
+    const auto names = std::ranges::find_if(node.dynamic_labels, is_known);
+    if (names == node.dynamic_labels.end()) return;
+    PatternNode labeled;
+    for (const graph::IndexDefinition& index : statistics_.indexes()) {
+      if (index.relationships || index.label.empty()) continue;
+      labeled.labels = {index.label};
+      std::optional<Access> seek = Seek(labeled, node.tests, index);
+      if (seek.has_value() && seek->narrowing == nullptr) Offer(std::move(seek), best);
+    }
+    best->label.clear();
+    best->unique = false;
+    best->dynamic_label = &*names;
   }
 
   std::optional<Access> Union(const PatternNode& node, const Disjunction& disjunction) const {

@@ -18,6 +18,7 @@ inline constexpr double kEqualRows = 10;  // that are taken to have one value of
 struct Access {
   const NodeTest* id = nullptr;
   std::string label;
+  const NodeTest* dynamic_label = nullptr;  // takes the place of `label`
   std::vector<std::string> properties;
   std::vector<const NodeTest*> equal;  // for the first properties; at most one is kIn
   const NodeTest* lower = nullptr;     // for the next property

@@ -307,6 +307,7 @@ class Collector {
         if (test.function->name == "point.withinBBox") {
           NoteRegion(*test.args[0], {test.args[1].get(), test.args[2].get(), /*is_box=*/true});
         }
+        if (test.function->name == "graphdb.hasAllLabels") NoteDynamicLabels(test);
         if (test.function->name != "exists") return;
         [[fallthrough]];
       case ExprKind::kIsNotNull:
@@ -324,6 +325,14 @@ class Collector {
     if (test.names.size() == 1 && test.args.size() == 1 && CanBeStored(test.names[0])) {
       node->label_conjuncts.push_back(pattern_.conjuncts.size());
     }
+  }
+
+  void NoteDynamicLabels(const Expr& call) {
+    PatternNode* const node = NodeOf(*call.args[0]);
+    NodeTest test;
+    test.value = call.args[1].get();
+    if (node == nullptr || NeedsPlan(*test.value) || !AppendNeeds(*test.value, test.needs)) return;
+    node->dynamic_labels.push_back(std::move(test));
   }
 
   void NoteComparison(const Expr& test, size_t i) {

@@ -52,6 +52,7 @@ struct Disjunction {
 struct PatternNode {
   int slot = kNoSlot;
   std::vector<std::string> labels;
+  std::vector<NodeTest> dynamic_labels;  // the arguments of $(), as `value` and `needs`
   std::vector<NodeTest> ids;
   std::vector<NodeTest> tests;
   std::vector<Disjunction> disjunctions;

@@ -206,8 +206,9 @@ class BodyEffects {
     const bool one_value = AsksForValues(search) && !search.list_at.has_value();
     if (search.ordered || (search.correlated && !one_value)) known_ = false;
     for (const Expr* value : search.equal) Read(value);
-    for (const Expr* value : {search.lower.value, search.upper.value, search.prefix,
-                              search.substring, search.region.from, search.region.to}) {
+    for (const Expr* value :
+         {search.lower.value, search.upper.value, search.prefix, search.substring,
+          search.region.from, search.region.to, search.dynamic_label}) {
       Read(value);
     }
     const Holding found = search.relationships ? Holding::kRelationship : Holding::kNode;

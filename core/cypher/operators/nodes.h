@@ -55,6 +55,7 @@ struct SearchSpec {
   };
   int slot = 0;
   std::string label;
+  const Expr* dynamic_label = nullptr;  // the first of its names takes the place of `label`
   std::vector<std::string> properties;
   std::vector<const Expr*> equal;  // the values of the first properties
   std::optional<size_t> list_at;   // this one of `equal` is a list of values, as for IN

@@ -57,7 +57,7 @@ void ArgumentNode::DeclareReads(DemandWalk& walk, Demand& demand) { walk.ReadArg
 void SearchNode::DeclareReads(DemandWalk& walk, Demand& demand) {
   demand.Take(slot);
   walk.ReadAll(equal, demand);
-  walk.ReadAll({lower.value, upper.value, prefix}, demand);
+  walk.ReadAll({lower.value, upper.value, prefix, dynamic_label}, demand);
   walk.ReadAll({region.from, region.to}, demand);
 }
 

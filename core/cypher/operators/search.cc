@@ -11,8 +11,10 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
+#include "core/cypher/expression/functions.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
+#include "core/graph/codec.h"
 
 namespace graphdb::cypher {
 namespace {
@@ -111,6 +113,46 @@ const graph::PropertyMap& StoredProperties(const Datum& element) {
                            : element.relationship()->relationship.properties;
 }
 
+// Cuts the input of a search into runs of rows that have the same dynamic label.
+class RowsByLabel {
+ public:
+  txn::AsyncOr<bool> Next(ExecutionContext& context, const Expr& names, Operator& input,
+                          MemoryCharge& held, Batch* run) {
+    while (next_ == rows_.rows()) {
+      next_ = 0;
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(input, held, &rows_));
+      if (!more) co_return false;
+      labels_.assign(rows_.rows(), "");
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context, rows_.rows(), [&](size_t i) {
+        const absl::StatusOr<Datum> value = Evaluate(names, rows_.row(i), context.eval());
+        if (value.ok()) labels_[i] = FirstLabelOf(*value);
+        return IsNeedsFetch(value.status()) ? value.status() : absl::OkStatus();
+      }));
+    }
+    run->Reset(rows_.width());
+    do {
+      run->Add(rows_.row(next_++));
+    } while (next_ < rows_.rows() && labels_[next_] == label());
+    co_return true;
+  }
+
+  // Of the last run.
+  const std::string& label() const { return labels_[next_ - 1]; }
+
+ private:
+  // Empty, which stands for all nodes, if there is none. The filter then raises any error.
+  static std::string FirstLabelOf(const Datum& value) {
+    absl::StatusOr<std::vector<std::string>> names = DynamicNames(value);
+    const bool usable =
+        names.ok() && !names->empty() && names->front().size() <= graph::kNameBytesMax;
+    return usable ? std::move(names->front()) : "";
+  }
+
+  Batch rows_;
+  std::vector<std::string> labels_;
+  size_t next_ = 0;
+};
+
 // One search serves a whole batch of rows. Its elements are read in parts that fit into the buffer,
 // and each part is joined with all of the rows.
 class SearchOperator : public Operator {
@@ -208,7 +250,7 @@ class SearchOperator : public Operator {
   txn::AsyncOr<bool> Advance() {
     next_row_ = 0;
     if (complete_) {
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextRows());
       if (!more) co_return false;
       ++batches_;
       if (!plan_.correlated && parts_ == 1) co_return true;  // found_ has all nodes
@@ -228,6 +270,11 @@ class SearchOperator : public Operator {
                        [](const Found& a, const Found& b) { return a.key < b.key; });
     }
     co_return true;
+  }
+
+  txn::AsyncOr<bool> NextRows() {
+    if (plan_.dynamic_label == nullptr) return NextHeld(*input_, held_, &rows_);
+    return by_label_.Next(context_, *plan_.dynamic_label, *input_, held_, &rows_);
   }
 
   void JoinTerms() {
@@ -258,7 +305,7 @@ class SearchOperator : public Operator {
       if (terms_[i].ok()) return terms_charge_.Add(terms_[i]->ranges.size() * kRangeBytes);
       return IsNeedsFetch(terms_[i].status()) ? terms_[i].status() : absl::OkStatus();
     }));
-    search_.label = plan_.label;
+    search_.label = plan_.dynamic_label != nullptr ? by_label_.label() : plan_.label;
     search_.properties = plan_.properties;
     search_.relationships = plan_.relationships;
     search_.substring = terms_[0].ok() ? terms_[0]->substring : "";
@@ -360,6 +407,7 @@ class SearchOperator : public Operator {
   MemoryCharge terms_charge_;
   MemoryCharge found_charge_;
   Batch rows_;
+  RowsByLabel by_label_;
   size_t batches_ = 0;
   std::vector<absl::StatusOr<SearchTerms>> terms_;  // of each row, or one for all
   txn::ElementSearch search_;
@@ -481,17 +529,18 @@ std::unique_ptr<Operator> SearchNode::Open(ExecutionContext& context) const {
 }
 
 std::string SearchNode::Describe() const {
-  std::string text = label.empty() ? "AllNodesScan" : "LabelScan";
+  const std::string name = dynamic_label != nullptr ? "$(...)" : label;
+  std::string text = name.empty() ? "AllNodesScan" : "LabelScan";
   if (relationships) text = "RelationshipTypeScan";
   const bool seeks = !equal.empty() || prefix != nullptr || lower.value != nullptr ||
                      upper.value != nullptr || substring != nullptr || region.from != nullptr;
   if (indexed)
     text = absl::StrCat(relationships ? "Relationship" : "", seeks ? "IndexSeek" : "IndexScan");
-  if (!label.empty()) absl::StrAppend(&text, " :", label);
+  if (!name.empty()) absl::StrAppend(&text, " :", name);
   if (properties.empty()) return text;
   std::vector<std::string> conditions;
   for (size_t i = 0; i < properties.size(); ++i) conditions.push_back(DescribeCondition(*this, i));
-  return absl::StrCat(text, label.empty() ? " (" : "(", absl::StrJoin(conditions, ", "), ")",
+  return absl::StrCat(text, name.empty() ? " (" : "(", absl::StrJoin(conditions, ", "), ")",
                       ordered ? " ordered" : "", descending ? " descending" : "");
 }
 

@@ -380,8 +380,8 @@ void RewriteStart(PlanPtr& root, const Statistics& statistics, bool writes) {
   }
   if (!writes && UseCountOfType(links)) return;
   const Chain chain = ChainOf(std::move(links));
-  if (chain.search == nullptr || UseIndexOrder(chain, statistics) ||
-      UseIndexEnds(chain, statistics) || writes) {
+  if (chain.search == nullptr || chain.search->dynamic_label != nullptr) return;
+  if (UseIndexOrder(chain, statistics) || UseIndexEnds(chain, statistics) || writes) {
     return;
   }
   std::vector<txn::CountSpec> counted = CountedBy(chain);

@@ -27,6 +27,7 @@ void DescribeSearch(const Access& access, SearchNode& node) {
   node.lower = {value_of(access.lower), access.lower != nullptr && access.lower->inclusive};
   node.upper = {value_of(access.upper), access.upper != nullptr && access.upper->inclusive};
   node.prefix = value_of(access.prefix);
+  node.dynamic_label = value_of(access.dynamic_label);
   if (access.narrowing == nullptr) return;
   node.substring = access.narrowing->substring;
   node.region = access.narrowing->region;
