@@ -23,7 +23,8 @@ std::string OutcomeOf(MemoryGraph graph, const std::string& text) {
   const absl::StatusOr<QueryResult> result = RunQuery(graph, text);
   if (result.ok()) return ToTable(*result);
   const std::string message(result.status().message());
-  return message.substr(0, message.find_first_of("(\n"));
+  const size_t after_position = message.find(':');
+  return message.substr(after_position, message.find_first_of("(\n") - after_position);
 }
 
 TEST(DynamicLabelTest, TheResultsAreThoseOfThePlainPlan) {

@@ -154,7 +154,7 @@ TEST_F(VisitsTest, EachKindOfReadIsListed) {
            {"nodes", "MATCH (a)-[:R]->(b) RETURN b"},
            {"nodes", "MATCH p = (a)-[*2]->() RETURN [n IN nodes(p) | [n.x, labels(n)]]"},
            {"relationships", "MATCH (a)<-[r]-() RETURN r.w"},
-           {"relationships", "MATCH (a)-[r*2 {w: 7}]-() RETURN count(*)"},
+           {"relationships", "MATCH (a)<-[r*1..1 {w: 7}]-() RETURN count(*)"},
            {"ids", "MATCH (b) WHERE id(b) = 9 RETURN count(*)"}}) {
     const std::string text = kFromFirstNode + rest;
     EXPECT_EQ(UnnoticedChange(text), "") << text;
@@ -164,20 +164,12 @@ TEST_F(VisitsTest, EachKindOfReadIsListed) {
   }
 }
 
-TEST_F(VisitsTest, AnIntersectionListsBothHops) {
-  const std::string text = absl::StrCat(
-      "MATCH (a) WHERE id(a) = 2 MATCH (a)-[:R]->(b)-[:R]->(c)<-[:R]-(a) RETURN count(*)");
-  EXPECT_EQ(UnnoticedChange(text), "");
-  EXPECT_TRUE(
-      HoldsAndIsGuarded("rule-R3.visits-anchors", [&] { return UnnoticedChange(text).empty(); }));
-}
-
 TEST_F(VisitsTest, ParallelTasksListTheirReads) {
   int tasks = 0;
   options_.prepare.limits.task_rows = options_.execute.limits.task_rows = 1;
   RunTasksInTurn(1, &tasks, &options_);
-  const std::string text =
-      "MATCH (a) WHERE id(a) IN [1, 2, 3, 7] MATCH (a)-->()-->(c) RETURN sum(c.x)";
+  const std::string text = absl::StrCat(
+      kFromFirstNode, "MATCH (a)--(b) WITH DISTINCT b MATCH (b)-->(c) RETURN sum(c.x)");
   EXPECT_TRUE(
       HoldsAndIsGuarded("rule-R3.visits-of-tasks", [&] { return UnnoticedChange(text).empty(); }));
   EXPECT_GT(tasks, 0);

@@ -34,7 +34,7 @@ constexpr absl::string_view kWorkloads =
     "append bank bolt bulk contention counters cypher duplicates edges elements examples hubs "
     "identities indexes keys keys-rewrites leaves operator pace pace-handover phantoms plans "
     "protocol queries register reports rewrites ring search search-edges search-edges-rewrites "
-    "search-rewrites skew ties transactions turns unique webs";
+    "search-rewrites skew ties transactions turns unique visits webs";
 
 absl::Status TakeOption(LineReader& in, const Option& option, absl::string_view key,
                         RunOptions* options) {

@@ -257,6 +257,7 @@ constexpr Feature kFeatures[] = {
     Statements("transactions", 11, 39, 3, 50, 700),
     With(0, kProcedure, Statements("counters", 14, 40, 5, 50, 700)),
     Drawing(&DrawRewrites, Statements("rewrites", 17, 39, 2, 30, 1'000)),
+    With(0, kOldVersion, Drawing(&DrawEagerReadCache, Statements("visits", 12, 45, 5, 80, 700))),
     Drawing(&DrawSearchPages, Statements("indexes", 14, 55, 4, 70, 1'500)),
     Statements("phantoms", 9, 56, 4, 60, 1'500),
     Drawing(&DrawDuplicates, Statements("keys", 15, 61, 4, 70, 1'500)),

@@ -76,6 +76,7 @@ void WidenSlowLinks(RunOptions* options);
 
 // Each of these switches on one feature of features.cc.
 void DrawReadCache(Random& rng, RunOptions* options);
+void DrawEagerReadCache(Random& rng, RunOptions* options);
 void DrawPieces(Random& rng, RunOptions* options);
 void DrawShortRetention(Random& rng, RunOptions* options);
 void DrawSlowWorkers(Random& rng, RunOptions* options);

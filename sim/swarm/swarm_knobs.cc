@@ -26,6 +26,12 @@ void DrawReadCache(Random& rng, RunOptions* options) {
   if (rng.Chance(2, 3)) knobs->image_reads_per_shard = 0;
 }
 
+void DrawEagerReadCache(Random& rng, RunOptions* options) {
+  DrawReadCache(rng, options);
+  options->knobs.read_cache_bytes = uint64_t{1} << 30;
+  options->knobs.image_reads_per_shard = 0;
+}
+
 // Sizes at their extremes: there pages end, windows are full, and what happens
 // once in a million answers happens in each.
 void DrawTuning(uint64_t seed, RunOptions* options) {

@@ -288,7 +288,7 @@ std::unique_ptr<Workload> MakeWorkload(absl::string_view name, uint32_t index,
   if (name == "operator") return std::make_unique<OperatorWorkload>(FirstIdOf(index));
   if (name == "pace") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/false);
   if (name == "pace-handover") return MakePaceWorkload(FirstIdOf(index), /*handovers=*/true);
-  if (name == "phantoms" || name == "transactions" || name == "rewrites")
+  if (name == "phantoms" || name == "transactions" || name == "rewrites" || name == "visits")
     return MakePhantomsWorkload(FirstIdOf(index), name);
   if (name == "protocol") return MakeProtocolWorkload(FirstIdOf(index));
   if (name == "queries") return std::make_unique<QueriesWorkload>(FirstIdOf(index));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 #include <numeric>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -196,6 +197,78 @@ constexpr ReadClause kReads[] = {
     {"MATCH ()-[r:<T>]->() WITH collect(r.weight)", WeightsOfType},
 };
 
+// The value that `pick` gives for each successor.
+Seen OfSuccessors(const Graph& graph, const Args& a, absl::FunctionRef<int64_t(const Node&)> pick) {
+  Seen values = Successors(graph, a);
+  for (int64_t& value : values) value = pick(graph.nodes.at(value));
+  return values;
+}
+
+Seen SumOf(const Seen& values) {
+  return {std::accumulate(values.begin(), values.end(), int64_t{0})};
+}
+
+// Empty if q is p or cannot be reached.
+Seen Distance(const Graph& graph, Args a) {
+  std::set<int64_t> reached = {a.p};
+  Seen level = {a.p};
+  for (int64_t length = 1; !level.empty(); ++length) {
+    for (const int64_t from : std::exchange(level, {})) {
+      a.p = from;
+      for (const int64_t to : Successors(graph, a)) {
+        if (!reached.insert(to).second) continue;
+        if (to == a.q) return {length};
+        level.push_back(to);
+      }
+    }
+  }
+  return {};
+}
+
+Seen Triangles(const Graph& graph, Args a) {
+  a.type = 'R';
+  const Seen ends = SecondSuccessors(graph, a);
+  a.type = 'S';
+  int64_t count = 0;
+  for (const int64_t end : Successors(graph, a)) count += std::ranges::count(ends, end);
+  return {count};
+}
+
+constexpr ReadClause kNeighborhoods[] = {
+    {"MATCH (p)-[:<T>]->() WHERE id(p) = <P> WITH count(*) AS c WITH [c]",
+     [](const Graph& g, const Args& a) { return CountOf(Successors(g, a)); }},
+    {"MATCH (p)-[:<T>]->(:<L>) WHERE id(p) = <P> WITH count(*) AS c WITH [c]",
+     [](const Graph& g, const Args& a) {
+       return SumOf(OfSuccessors(g, a, [&](const Node& n) { return n.labels.contains(a.label); }));
+     }},
+    {"MATCH (p)-[:<T>]->(n) WHERE id(p) = <P> WITH sum(n.<x>) AS s WITH [toInteger(s)]",
+     [](const Graph& g, const Args& a) {
+       return SumOf(OfSuccessors(g, a, [](const Node& n) { return n.x.value_or(0); }));
+     }},
+    {"MATCH (p)-[:<T>]->(n) WHERE id(p) = <P> WITH collect(size(keys(n)) + 10 * size(labels(n)))",
+     [](const Graph& g, const Args& a) {
+       return OfSuccessors(g, a, [](const Node& n) {
+         return 1 + (n.x ? 1 : 0) + (n.y ? 1 : 0) + 10 * std::ssize(n.labels);
+       });
+     }},
+    {"MATCH (p)<-[r:<T>]-() WHERE id(p) = <P> WITH collect(r.weight)",
+     [](const Graph& g, const Args& a) {
+       return Pick(g,
+                   [&](const Link& r) { return If(r.end == a.p && r.type == a.type, r.weight); });
+     }},
+    {"MATCH (p)-[:<T>]->()-[:<T>]->(n) WHERE id(p) = <P> WITH sum(n.tag + 1) AS s WITH [s]",
+     [](const Graph& g, const Args& a) {
+       const Seen ends = SecondSuccessors(g, a);
+       return Seen{SumOf(ends)[0] + std::ssize(ends)};
+     }},
+    {"MATCH (p)-[:<T>*2]->(n) WHERE id(p) = <P> WITH collect(n.tag)", SecondSuccessors},
+    {"MATCH (p)-[:<R>]->()-[:<R>]->()<-[:<S>]-(p) WHERE id(p) = <P> WITH count(*) AS c WITH [c]",
+     [](const Graph& g, const Args& a) { return Triangles(g, a); }},
+    {"MATCH (p), (q) WHERE id(p) = <P> AND id(q) = <Q> AND p <> q "
+     "MATCH s = shortestPath((p)-[:<T>*]->(q)) WITH collect(length(s))",
+     [](const Graph& g, const Args& a) { return Distance(g, a); }},
+};
+
 void DetachDelete(Graph* graph, const Seen& tags) {
   for (const int64_t tag : tags) {
     if (tag < kPoles) continue;
@@ -300,6 +373,7 @@ constexpr ReadClause kDump[] = {
 }  // namespace
 
 absl::Span<const ReadClause> ReadClauses() { return kReads; }
+absl::Span<const ReadClause> NeighborhoodClauses() { return kNeighborhoods; }
 absl::Span<const WriteClause> WriteClauses() { return kWrites; }
 const ReadClause& CountReceipts() { return kCountReceipts; }
 absl::Span<const ReadClause> DumpClauses() { return kDump; }

@@ -38,6 +38,8 @@ struct WriteClause {
 };
 
 absl::Span<const ReadClause> ReadClauses();
+// They begin at a pole and scan nothing. Each depends on little besides one kind of read.
+absl::Span<const ReadClause> NeighborhoodClauses();
 absl::Span<const WriteClause> WriteClauses();
 const ReadClause& CountReceipts();
 // Together they read everything that the model holds.

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "sim/model/batches.h"
@@ -100,8 +101,8 @@ class Composer {
   Composer(uint64_t first, int64_t number, Random& rng)
       : first_(first), number_(number), rng_(rng), speller_(first, rng, &statement_.query) {}
 
-  // From now on, reads return checksums instead of lists. A transaction that may write does not run
-  // collect() or a sum of floats on the read cache, because they depend on the order of the rows.
+  // From now on, reads return checksums instead of lists. A transaction that may write does not
+  // scan the read cache for collect() or a sum of floats, which depend on the order of the rows.
   void UseChecksums() { checksums_ = true; }
 
   void Read(const ReadClause& clause, const ClauseArguments& arguments) {
@@ -150,6 +151,8 @@ class Composer {
     steps_.push_back(
         [&clause, arguments](PhantomGraph* graph, Seen*) { clause.run(graph, arguments); });
   }
+
+  void LeaveReceipt() { statement_.write = true; }
 
   // The next statement keeps the parameters of this one.
   void EndStatement() {
@@ -270,6 +273,35 @@ PhantomStatement PhantomStatements::DrawRewrites(int64_t number, Random& rng) co
                   arguments);
     if (left > 1 && rng.Chance(2, 3)) composer.EndStatement();
   }
+  return std::move(composer).Finish();
+}
+
+PhantomStatement PhantomStatements::DrawVisit(int64_t number, Random& rng) const {
+  Composer composer(first_, number, rng);
+  // The graph needs some relationships first.
+  const bool is_early = number % kStatementsPerClient < 3;
+  const bool reads = !is_early && rng.Chance(1, 2);
+  if (!reads || rng.Chance(1, 2)) {
+    // A transaction that has only created a node loses no conflict by that.
+    const bool creates = reads && rng.Chance(2, 3);
+    const auto fits = [&](absl::string_view text) {
+      if (creates) return absl::StartsWith(text, "CREATE");
+      return absl::StartsWith(text, "MATCH (p)") && !absl::StrContains(text, "<N>") &&
+             (!is_early || absl::StrContains(text, "]->(q)"));
+    };
+    const WriteClause* clause = nullptr;
+    while (clause == nullptr || !fits(clause->text)) {
+      clause = &WriteClauses()[rng.Below(WriteClauses().size())];
+    }
+    composer.Write(*clause, DrawArguments(number, rng));
+    if (reads) composer.EndStatement();
+  }
+  for (int64_t left = reads ? rng.Between(1, 2) : 0; left > 0; --left) {
+    const absl::Span<const ReadClause> clauses = NeighborhoodClauses();
+    composer.Read(clauses[rng.Below(clauses.size())], DrawArguments(number, rng));
+    composer.EndStatement();
+  }
+  composer.LeaveReceipt();
   return std::move(composer).Finish();
 }
 

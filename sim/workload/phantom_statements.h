@@ -81,6 +81,8 @@ class PhantomStatements {
   PhantomStatement DrawTransaction(int64_t number, Random& rng) const;
   // A transaction that writes the same few elements again and again, and searches after each write.
   PhantomStatement DrawRewrites(int64_t number, Random& rng) const;
+  // A write among the poles, or a transaction that reads around one and then only leaves a receipt.
+  PhantomStatement DrawVisit(int64_t number, Random& rng) const;
   // Creates or drops an index, which must not change the result of any other statement.
   v1::QueryRequest DrawSchemaChange(Random& rng) const;
   // Reads every node and relationship of the model.

@@ -33,17 +33,15 @@ class PhantomsWorkload final : public Workload {
 
   PlannedOp Plan(const PlanContext& context, Random& rng) override {
     PlannedOp op;
-    if (context.place == 0 && rng.Chance(1, 1 + std::min<uint64_t>(context.number, 8))) {
+    if (context.place == 0 && name_ != "visits" &&
+        rng.Chance(1, 1 + std::min<uint64_t>(context.number, 8))) {
       op.query = statements_.DrawSchemaChange(rng);
       op.write = true;
       return op;
     }
     const int64_t number =
         (context.client + 1) * kStatementsPerClient + static_cast<int64_t>(context.number);
-    const PhantomStatement& statement = asked_[number].step.statement =
-        name_ == "rewrites"                           ? statements_.DrawRewrites(number, rng)
-        : name_ == "transactions" && rng.Chance(2, 3) ? statements_.DrawTransaction(number, rng)
-                                                      : statements_.Draw(number, rng);
+    const PhantomStatement& statement = asked_[number].step.statement = Draw(number, rng);
     op.earlier = statement.earlier;
     op.query = statement.query;
     op.write = statement.write;
@@ -101,6 +99,14 @@ class PhantomsWorkload final : public Workload {
     Outcome outcome = Outcome::kInfo;
     int rows = 0;
   };
+
+  PhantomStatement Draw(int64_t number, Random& rng) const {
+    if (name_ == "rewrites") return statements_.DrawRewrites(number, rng);
+    if (name_ == "visits") return statements_.DrawVisit(number, rng);
+    if (name_ == "transactions" && rng.Chance(2, 3))
+      return statements_.DrawTransaction(number, rng);
+    return statements_.Draw(number, rng);
+  }
 
   static void Note(uint32_t client, const OpOutcome& outcome, Asked* asked) {
     asked->outcome = outcome.outcome;

@@ -5,6 +5,7 @@
 //
 // In the variant `transactions`, most operations are explicit transactions of several statements.
 // In `rewrites`, each one alternates between writes of the same few elements and searches.
+// In `visits`, a transaction reads around a pole on the read cache, while others write there.
 //
 // What it does not see: a wrong validation that no run turns into a wrong answer. The oracle
 // `transactions` sees those, but only for the reads that a commit reports.
@@ -19,7 +20,7 @@
 
 namespace graphdb::sim {
 
-// `name` is "phantoms", "transactions" or "rewrites".
+// `name` is "phantoms", "transactions", "rewrites" or "visits".
 std::unique_ptr<Workload> MakePhantomsWorkload(uint64_t first_id, absl::string_view name);
 
 }  // namespace graphdb::sim

@@ -43,6 +43,9 @@ _STATE_ALLOWED = {
     "graphdb::(anonymous namespace)::g_context",
     "graphdb::(anonymous namespace)::g_costly_checks",
     "graphdb::mutant_listener",
+    # Compiled rules of the analyzers, which never change once they are made.
+    "graphdb::text::(anonymous namespace)::Matchers::Get()::kMatchers",
+    "graphdb::text::(anonymous namespace)::NewWordBreaks()::kOriginal",
     "graphdb::threshold_override",
     "graphdb::txn::read_listener",
     "graphdb::txn::transaction_listener",

@@ -219,7 +219,8 @@ class Judge:
                 variants.with_stated_order(each, attempt) for each in case.statements)))
             if neo4j.answers[-1].error != finding.graphdb.answers[-1].error:
                 break
-            if all(each.aspect in _STATIC for each in differences(case, neo4j, finding.graphdb)):
+            if all(each.aspect in _STATIC or known.rule_for(each)
+                   for each in differences(case, neo4j, finding.graphdb)):
                 return _LISTED + known.OVERLAPPING_ROWS
         return ""
 

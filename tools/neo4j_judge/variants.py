@@ -78,8 +78,9 @@ def with_shuffled_rows(statement: Term, attempt: int) -> Term:
 def with_stated_order(statement: Term, attempt: int) -> Term:
     """Spells out that SET finishes a row before the next, which leaves Neo4j's plan no choice.
 
-    FOREACH becomes a subquery, because it cannot contain one. If it begins with a MERGE, whose
-    matches have no defined order, each attempt shuffles them.
+    FOREACH becomes a subquery, because it cannot contain one, after a sort that lets the earlier
+    clauses finish. If it begins with a MERGE, whose matches have no defined order, each attempt
+    shuffles them.
     """
     if statement.parts[:1] == ("SET",):
         return join("WITH * CALL (*) { ", statement, " }")
@@ -93,4 +94,5 @@ def with_stated_order(statement: Term, attempt: int) -> Term:
     if body.separator and len(body.parts) > 1 and body.text.startswith("MERGE "):
         shuffle = join("WITH * ORDER BY rand() + ", Term((), parameter=(attempt,)))
         body = series(" ", [body.parts[0], shuffle, *body.parts[1:]])
-    return join(f"WITH * CALL (*) {{ UNWIND {items} AS {variable} CALL (*) {{ ", body, " } }")
+    return join("WITH * ORDER BY 0 * rand() CALL (*)"
+                f" {{ UNWIND {items} AS {variable} CALL (*) {{ ", body, " } }")

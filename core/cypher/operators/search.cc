@@ -298,7 +298,7 @@ class SearchOperator : public Operator {
 
   Task<absl::Status> BeginSearch() {
     terms_.clear();
-    terms_.resize(plan_.correlated ? rows_.rows() : 1);
+    terms_.resize(plan_.correlated && !plan_.properties.empty() ? rows_.rows() : 1);
     terms_charge_.Clear();
     GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context_, terms_.size(), [&](size_t i) {
       terms_[i] = TermsOf(plan_, rows_.row(i), context_.eval());

@@ -34,15 +34,20 @@ constexpr char kCompound[] =
     R"(|[awn](?:\.[awn])+|(?:[awn][-_/.,])?n(?:[-_/.,][awn][-_/.,]n)*(?:[-_/.,][awn])?|[awnc])";
 
 // Compiling an expression takes longer than analyzing a document, so each is compiled once.
-template <const char* kExpression>
-const RE2& LongestMatcher() {
-  static const RE2* const kMatcher = [] {
+struct Matchers {
+  static RE2::Options Longest() {
     RE2::Options options(RE2::Latin1);
     options.set_longest_match(true);
-    return new RE2(kExpression, options);
-  }();
-  return *kMatcher;
-}
+    return options;
+  }
+  static const Matchers& Get() {
+    static const Matchers* const kMatchers = new Matchers;
+    return *kMatchers;
+  }
+
+  const RE2 compounds{kCompound, Longest()};
+  const RE2 addresses{kAddress, Longest()};
+};
 
 // How a run of such characters becomes tokens.
 enum class Run : uint8_t { kNone, kWhole, kWords, kSingles, kPairs };
@@ -92,7 +97,7 @@ char ShapeOf(UChar32 code_point) {
 }
 
 void DivideClassic(absl::string_view text, Tokenizer::Take take) {
-  const RE2& compounds = LongestMatcher<kCompound>();
+  const RE2& compounds = Matchers::Get().compounds;
   // A run of letters and digits is one piece: 'n' with a digit, and otherwise 'w' if it is longer
   // than one letter.
   std::string shapes;
@@ -135,7 +140,7 @@ void Tokenizer::Divide(absl::string_view text, Take take) {
 }
 
 void Tokenizer::DivideAddresses(absl::string_view text, Take take) {
-  const RE2& addresses = LongestMatcher<kAddress>();
+  const RE2& addresses = Matchers::Get().addresses;
   re2::StringPiece found;
   size_t done = 0;
   while (

@@ -27,6 +27,8 @@ void TryNotations(Random& rng, TrialReport& report);
 void TryTexts(Random& rng, TrialReport& report);
 // Searches, expansions and their validation agree with a model while indexes come and go.
 void TryTransactions(Random& rng, TrialReport& report);
+// A transaction that has read an image conflicts with every change of its result.
+void TryVisits(Random& rng, TrialReport& report);
 // A batch that is wrong or exceeds a limit is refused for the right reason.
 void TryBatchLimits(Random& rng, TrialReport& report);
 // A build of unique keys finds duplicates, and a constraint holds even if its keys are void.
