@@ -93,6 +93,26 @@ TEST_F(UpgradeTest, GoesUpWhenAllProgramsAreNewAndTheShardsFollow) {
   EXPECT_TRUE(ShardsHave(2)) << trace_;
 }
 
+// Programs of version 10 send no vitals.
+TEST_F(UpgradeTest, ANodeThatGoesBackToVersion10LeadsAgain) {
+  for (const bool planted : {false, true}) {
+    SetActiveMutant(planted ? "rule-H4.forgets-vitals" : "");
+    RunOptions options;
+    options.version = 10;
+    options.shards = 3;
+    Fresh(options);
+    for (const NodeId node : {NodeId(1), kFounder}) {
+      Do(FaultKind::kUpgrade, node);
+      Run(Duration::Seconds(10));
+    }
+    Do(FaultKind::kDowngrade, NodeId(1));
+    Run(Duration::Seconds(90));
+    bool leads = false;
+    for (uint16_t i = 0; i < 3; ++i) leads = leads || world_->LeaderOf(ShardId(i)) == NodeId(1);
+    EXPECT_EQ(leads, !planted) << trace_;
+  }
+}
+
 TEST_F(UpgradeTest, GoesFromTheNewestVersionToTheTestVersion) {
   RunOptions options;
   options.version = shard::kNewestClusterVersion;
