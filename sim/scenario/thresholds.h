@@ -170,6 +170,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"kept-ids", 1, 4},
     {"excess-ids", 1, 4},
     {"lone-commit-factor", 1, 4},
+    {"ranges-worth-a-request", 1, 3},
     {"footprint-bytes", 16, 256},
     {"spare-timestamps", 1, 3},
     {"contention-entries", 1, 4},

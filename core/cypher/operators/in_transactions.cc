@@ -10,6 +10,7 @@
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/batch_conflict.h"
 #include "core/cypher/operators/body_runner.h"
+#include "core/cypher/operators/input_ahead.h"
 #include "core/cypher/operators/rebinder.h"
 #include "core/cypher/operators/subquery.h"
 #include "core/cypher/operators/writer.h"
@@ -26,7 +27,7 @@ constexpr int64_t kConcurrencyMax = 64;  // query.concurrent_transactions_max
 class InTransactionsOperator : public Operator {
  public:
   InTransactionsOperator(ExecutionContext& context, const SubqueryNode& plan)
-      : Operator(context), plan_(plan), input_(plan.OpenChild(context)), charge_(context) {}
+      : Operator(context), plan_(plan), input_(context, plan), charge_(context) {}
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     if (group_rows_ == 0) GRAPHDB_CO_RETURN_IF_ERROR(co_await Start());
@@ -96,7 +97,7 @@ class InTransactionsOperator : public Operator {
         continue;
       }
       row_ = 0;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(more_, co_await input_->Next(&rows_));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(more_, co_await input_.Next(&rows_));
       if (more_) GRAPHDB_CO_RETURN_IF_ERROR(charge_.Add(rows_.MemoryBytes()));
     }
     co_return absl::OkStatus();
@@ -216,7 +217,7 @@ class InTransactionsOperator : public Operator {
   }
 
   const SubqueryNode& plan_;
-  const std::unique_ptr<Operator> input_;
+  InputAhead input_;
   MemoryCharge charge_;
   uint64_t group_rows_ = 0;
   Batch rows_;

@@ -107,7 +107,8 @@ absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
     return absl::OkStatus();
   }
   if (!NeedsCounts(*state)) return absl::OkStatus();
-  return ExtendCounts(reader, shard, slots, entries_max * kCountSpeedup, indexes, batch);
+  return ExtendCounts(reader, shard, slots, entries_max * kCountSpeedup,
+                      FeaturesOf(*state).bulk_writes, indexes, batch);
 }
 
 const v1::ShardIndex* FindUnbuilt(const v1::IndexState& state) {

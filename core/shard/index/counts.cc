@@ -211,7 +211,8 @@ void VoidCounts(v1::IndexState* state) {
 }
 
 absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
-                          uint32_t entries_max, v1::IndexState* state, env::KvBatch* batch) {
+                          uint32_t entries_max, bool skips, v1::IndexState* state,
+                          env::KvBatch* batch) {
   CountMap deltas;
   if (state->count_cursor().empty()) {  // what is stored is void, so it is subtracted
     GRAPHDB_RETURN_IF_ERROR(AddEstimates(reader, shard, &deltas));
@@ -219,6 +220,12 @@ absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const stor
   }
   std::optional<std::string> next;
   for (const Tag tag : {Tag::kEdge, Tag::kNode}) {
+    const auto has_totals = [tag](const v1::ShardIndex& index) {
+      return HasTerms(index) && TagOfElements(index.relationships()) == tag;
+    };
+    if (skips && state->keeps_element_counts() && absl::c_none_of(state->indexes(), has_totals)) {
+      continue;
+    }
     for (const storage::SlotRange& span : slots.ranges()) {
       storage::KeyRange range = storage::LogicalRange(tag, span);
       range.begin = std::max(range.begin, state->count_cursor());

@@ -49,9 +49,11 @@ inline bool HasElementCounts(const v1::IndexState& state) {
 // The next build steps count everything again.
 void VoidCounts(v1::IndexState* state);
 
-// Extends the counts over up to `entries_max` more keys.
+// Extends the counts over up to `entries_max` more keys. If it `skips` and only totals are being
+// built, it passes over the nodes, or the edges, unless they have a full-text index.
 absl::Status ExtendCounts(const env::KvReader& reader, ShardId shard, const storage::SlotSet& slots,
-                          uint32_t entries_max, v1::IndexState* state, env::KvBatch* batch);
+                          uint32_t entries_max, bool skips, v1::IndexState* state,
+                          env::KvBatch* batch);
 
 // One for each of `wanted`, or none if the shard cannot tell without a scan.
 absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, ShardId shard,

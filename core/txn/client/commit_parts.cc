@@ -105,10 +105,7 @@ bool IsOnOneShard(const TransactionView& view) {
 // An upper bound of the size of the whole transaction as one part.
 size_t EncodedBytes(const TransactionView& view) {
   constexpr size_t kItemOverhead = 24;
-  size_t bytes = kItemOverhead * (view.items() + 1);
-  for (const auto& [key, write] : view.writes.entries()) {
-    bytes += key.size() + (write.value.has_value() ? write.value->size() : 0);
-  }
+  size_t bytes = kItemOverhead * (view.items() + 1) + view.writes.bytes();
   for (const std::string& key : view.reads.keys()) bytes += key.size();
   for (const auto& [begin, end] : view.reads.ranges()) bytes += begin.size() + end.size();
   for (const v1::NodeFilter& filter : view.reads.Filters()) {

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -57,6 +58,9 @@ bool IsNew(const WriteBuffer& writes, ElementId node) {
   const WriteBuffer::Write* const own = writes.Find(storage::NodeKey(node));
   return own != nullptr && (own->create || GRAPHDB_MUTANT("rule-T1.only-new-nodes"));
 }
+
+constexpr size_t kRequestsAtOnce = 4;
+constexpr Threshold kRangesWorthARequest{"ranges-worth-a-request", 200};
 
 std::vector<EdgeJob> JobsOf(const WriteBuffer& writes, ExpandSpec& spec) {
   std::sort(spec.types.begin(), spec.types.end());
@@ -130,11 +134,11 @@ class Expansion {
         GRAPHDB_CO_RETURN_IF_ERROR(Advance(*known, &job));
         continue;
       }
-      auto& asked = by_shard[view_.client().map().ShardOf(storage::SlotOfKey(job.range.begin))];
-      if (asked.size() < view_.limits().ranges_per_read) asked.push_back(&job);
+      by_shard[view_.client().map().ShardOf(storage::SlotOfKey(job.range.begin))].push_back(&job);
     }
+    const std::vector<JobsOfRequest> parts = DivideAmongRequests(by_shard);
     ShardRequests requests;
-    for (const auto& [shard, asked] : by_shard) {
+    for (const auto& [shard, asked] : parts) {
       v1::ReadRequest* const read =
           requests.emplace_back(shard, v1::ShardRequest()).second.mutable_read();
       *read = view_.snapshot.NewRead();
@@ -144,7 +148,7 @@ class Expansion {
     }
     ShardAnswers answers = co_await SendAll(view_.client(), std::move(requests));
     auto answer = answers.begin();
-    for (const auto& [shard, asked] : by_shard) {
+    for (const auto& [shard, asked] : parts) {
       GRAPHDB_CO_RETURN_IF_ERROR(ReadStatus(*answer));
       auto& results = *(*answer++)->mutable_read()->mutable_ranges();
       if (results.size() != static_cast<int>(asked.size())) {
@@ -188,6 +192,26 @@ class Expansion {
   }
 
  private:
+  using JobsOfRequest = std::pair<ShardId, std::span<EdgeJob* const>>;
+
+  // With few shards, each gets several requests, which its workers answer at the same time.
+  std::vector<JobsOfRequest> DivideAmongRequests(
+      const std::map<ShardId, std::vector<EdgeJob*>>& by_shard) const {
+    std::vector<JobsOfRequest> parts;
+    const size_t wanted = left_ == SIZE_MAX ? kRequestsAtOnce : 1;
+    for (const auto& [shard, jobs] : by_shard) {
+      const size_t count = std::max<size_t>(
+          1, std::min(wanted / by_shard.size(), jobs.size() / kRangesWorthARequest()));
+      const size_t size =
+          std::min((jobs.size() + count - 1) / count, view_.limits().ranges_per_read);
+      for (size_t i = 0; i < count && i * size < jobs.size(); ++i) {
+        parts.emplace_back(
+            shard, std::span(jobs).subspan(i * size, std::min(size, jobs.size() - i * size)));
+      }
+    }
+    return parts;
+  }
+
   absl::Status Advance(const v1::ReadRangeResult& result, EdgeJob* job) {
     job->done = result.resume().empty();
     const std::string& read_to = job->done ? job->range.end : result.resume();

@@ -30,15 +30,15 @@ GrowingReservation::GrowingReservation(ShardClient& client, uint64_t priority, s
       lease_(client, priority) {}
 
 void GrowingReservation::KeepNew(ShardId shard, v1::TxnPart* part) {
-  std::set<std::string>& items = items_[shard];
+  Items& items = items_[shard];
   item_count_ -= items.size();
   const auto is_known = [&items](const char* kind, const std::string& bytes) {
-    return !items.insert(absl::StrCat(kind, bytes)).second;
+    return !items.Insert(absl::StrCat(kind, bytes), true);
   };
   EraseItemsIf(part->mutable_writes(),
                [&](const v1::TxnWrite& write) { return is_known("w", write.key()); });
   EraseItemsIf(part->mutable_read_keys(), [&](const std::string& key) {
-    return items.contains(absl::StrCat("w", key)) || is_known("r", key);
+    return items.Contains(absl::StrCat("w", key)) || is_known("r", key);
   });
   EraseItemsIf(part->mutable_read_ranges(),
                [&](const v1::KeyRange& range) { return is_known("g", range.SerializeAsString()); });
@@ -54,7 +54,7 @@ GrowingReservation::Asks GrowingReservation::TakesFor(Request* request) {
   for (auto& [shard, footprint] : request->footprints.shards()) {
     KeepNew(shard, &footprint.part);
     const bool everything =
-        footprint.truncated && request->whole_shards && items_[shard].insert("everything").second;
+        footprint.truncated && request->whole_shards && items_[shard].Insert("everything", true);
     if (footprint.part.ByteSizeLong() == 0 && !everything) continue;
     v1::Reserve& take = takes[shard];
     take.set_owner(owner_);

@@ -16,6 +16,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/lookup_map.h"
 #include "core/env/task.h"
 #include "core/txn/client/contention.h"
 #include "core/txn/client/reservation.h"
@@ -49,6 +50,7 @@ class GrowingReservation {
 
  private:
   using Asks = std::map<ShardId, v1::Reserve>;
+  using Items = LookupMap<std::string, bool>;  // a letter for the kind, then the bytes
 
   // Removes what is reserved already, and notes the rest as reserved.
   void KeepNew(ShardId shard, v1::TxnPart* part);
@@ -60,7 +62,7 @@ class GrowingReservation {
   const std::string owner_;
   uint64_t& last_number_;
   Lease lease_;
-  std::map<ShardId, std::set<std::string>> items_;  // a letter for the kind, then the bytes
+  std::map<ShardId, Items> items_;
   size_t item_count_ = 0;
   size_t takes_ = 0;
   std::set<ShardId> granted_;
