@@ -14,9 +14,11 @@ constexpr Threshold kDeadKeysPerPage{"dead-page-keys", 8192};
 // A shorter run is cheaper to walk than to remember.
 constexpr Threshold kRunStepsMin{"dead-run-steps", 3 * kStepsPerSeek};
 // Most keys have few versions, and a step costs far less than a seek.
-constexpr int kVersionStepsMax = 4;
+constexpr Threshold kVersionStepsMax{"version-steps", 12};
 
 }  // namespace
+
+size_t VersionStepsMax() { return kVersionStepsMax(); }
 
 size_t DeadKeysPerPage() { return kDeadKeysPerPage(); }
 
@@ -105,7 +107,7 @@ void SkippingIterator::PassDeadKey(Timestamp dead_from, uint64_t steps) {
 void SkippingIterator::PassOlderVersions(Timestamp dead_from) {
   const bool learns = dead_from <= horizon_ && dead_from != Timestamp();
   left_.assign(key().data(), key().size() - sizeof(uint64_t));
-  for (int step = 0; step < kVersionStepsMax; ++step) {
+  for (size_t step = 0, most = kVersionStepsMax(); step < most; ++step) {
     if (step > 0 && !learns) BeginRunAfterEntry();
     Step();
     if (!valid_) return;

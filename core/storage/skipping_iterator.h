@@ -26,6 +26,9 @@
 
 namespace graphdb::storage {
 
+// Stepping over so many old versions of a key costs about as much as a seek.
+size_t VersionStepsMax();
+
 // The dead keys that a page of a read may pass in addition to its other limits.
 size_t DeadKeysPerPage();
 

@@ -152,6 +152,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"scan-visits", 1, 2},
     {"node-partition-bytes", 512, 65536},
     {"dead-page-keys", 1, 4},
+    {"version-steps", 1, 4},
     {"dead-run-steps", 1, 3},
     {"chunk-spans", 2, 4},
     {"txn-cached-nodes", 1, 4},

@@ -12,10 +12,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/env/kv_engine.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "core/storage/skipping_iterator.h"
 
 namespace graphdb::shard {
 
@@ -26,9 +28,19 @@ inline storage::KeyRange AllKeysOf(storage::Tag tag) {
 // Moves to the first key at or after `target`, which must not be behind the iterator.
 inline void AdvanceTo(env::KvIterator& it, absl::string_view target) {
   constexpr int kStepsBeforeSeek = 3;
-  for (int step = 0; it.Valid() && it.key() < target; ++step) {
-    if (step == kStepsBeforeSeek) return it.Seek(target);
-    it.Next();
+  // The id before the timestamp tells whether a step has only reached an older version.
+  const auto id_of = [](absl::string_view key) {
+    constexpr size_t kTailBytes = 2 * sizeof(uint64_t);
+    return key.size() < kTailBytes ? 0 : LoadBig64(key.data() + key.size() - kTailBytes);
+  };
+  uint64_t first = 0;
+  size_t older = 0;
+  for (int step = 0; it.Valid(); it.Next()) {
+    const absl::string_view key = it.key();
+    if (key >= target) return;
+    if (step == 0) first = id_of(key);
+    if (step > 0 && id_of(key) == first && older++ < storage::VersionStepsMax()) continue;
+    if (step++ == kStepsBeforeSeek || older > storage::VersionStepsMax()) return it.Seek(target);
   }
 }
 
