@@ -41,7 +41,7 @@ def make_page(sim, folder, mutant, *wanted):
     scenario = pathlib.Path(folder, f"{mutant}.txt")
     lines = ["# name: page", "nodes 3", *SCENARIOS[mutant], ""]
     scenario.write_text("\n".join(lines), encoding="utf-8")
-    for seed in range(1, 60):
+    for seed in range(1, 200):
         done = subprocess.run(
             [sim, "explain", "--scenario", str(scenario), "--mutate", mutant, "--seed", str(seed),
              "--html", path],
