@@ -95,7 +95,7 @@ absl::Status LiveSide::EndFeed() {
 }
 
 // Every switch changes the stream.
-void LiveSide::SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) const {
+void LiveSide::SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) {
   const v1::LiveMode from = role().mode();
   const v1::LiveMode to = set.role().mode();
   if (from == v1::LIVE_FENCED && to == v1::LIVE_FOLLOWER && set.has_last_switch() &&
@@ -106,7 +106,12 @@ void LiveSide::SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) const 
       !GRAPHDB_MUTANT("rule-B11.hold-with-role")) {
     v1::Moment begin = set.last_switch();
     begin.set_timestamp(state_->live().serves_from());
-    holds->TakeForBackup(set.backup_hold(), begin, state_->changes());
+    v1::TakeHold take = set.backup_hold();
+    v1::SwitchHoldMark* const mark = state_->mutable_live()->mutable_last_switch_hold();
+    if (!mark->id().empty()) *take.mutable_hold()->mutable_previous() = *mark;
+    mark->set_id(take.hold().id());
+    mark->set_primary_from(begin.timestamp());
+    holds->TakeForBackup(take, begin, state_->changes());
   }
 }
 

@@ -71,7 +71,7 @@ class LiveSide {
   bool Accepts(const v1::SetLiveRole& set) const;
   absl::Status ChangeStream(const v1::SetLiveRole& set);
   absl::Status EndFeed();
-  void SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds) const;
+  void SwitchBackup(const v1::SetLiveRole& set, HoldTable* holds);
   bool CarriesBackup() const;
   bool HasIntegrityVersion() const;
   void BeginToFollow(uint64_t base);

@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/backup/notes.h"
 #include "core/cluster/control/past.h"
@@ -56,6 +57,28 @@ std::map<std::string, SwitchHold> SwitchHoldsOf(const v1::MetaStateView& meta,
   return found;
 }
 
+// Adds the holds that no shard has any longer, and that the backup has not reached.
+void AddEndedHolds(const v1::MetaStateView& meta, const ControlReplies& shards,
+                   std::map<std::string, SwitchHold>* holds) {
+  std::map<std::string, uint64_t> begins;
+  const auto add = [&](const v1::SwitchHoldMark& mark) {
+    if (!control::IsSwitchHoldOf(meta, mark) || holds->contains(mark.id())) return;
+    uint64_t& begin = begins.try_emplace(mark.id(), mark.primary_from()).first->second;
+    begin = std::min(begin, mark.primary_from());
+  };
+  for (const v1::ShardControlReply& shard : shards) {
+    add(shard.live().last_switch_hold());
+    for (const v1::ShardHold& hold : shard.holds()) add(hold.previous());
+  }
+  for (const auto& [id, begin] : begins) {
+    if (begin <= meta.backup().through().timestamp()) continue;
+    GRAPHDB_COVER("backup.switch_hold_ended");
+    v1::ShardHold& hold = (*holds)[id].earliest;
+    hold.set_id(id);
+    hold.mutable_primary_from()->set_timestamp(begin);
+  }
+}
+
 v1::StandingHold StandingHoldOf(const v1::MetaStateView& meta, const SwitchHold& found) {
   v1::StandingHold hold;
   hold.set_id(found.earliest.id());
@@ -99,7 +122,8 @@ bool HaveOneRole(const ControlReplies& shards) {
 }
 
 // Another leader may have used the hold and begun to release it.
-Task<absl::Status> GiveUp(const Context& context, v1::MetaStateView meta, v1::StandingHold hold) {
+Task<absl::Status> GiveUp(const Context& context, v1::MetaStateView meta, SwitchHold found) {
+  const v1::StandingHold hold = StandingHoldOf(meta, found);
   const std::string token = meta.backup().token();
   const Edit note = [&](const v1::MetaStateView&, v1::BackupState* state) {
     if (state->token() == token && state->through().timestamp() < hold.begin()) {
@@ -109,6 +133,7 @@ Task<absl::Status> GiveUp(const Context& context, v1::MetaStateView meta, v1::St
     return absl::OkStatus();
   };
   GRAPHDB_CO_RETURN_IF_ERROR((co_await Update(context, std::move(meta), note)).status());
+  if (found.shards == 0) co_return absl::OkStatus();
   co_return co_await control::ReleaseStandingHold(context, hold);
 }
 
@@ -123,7 +148,8 @@ bool AwaitsFirstFull(const v1::BackupState& state) {
 Task<absl::StatusOr<std::optional<NextChain>>> FindNextChain(const Context& context,
                                                              v1::MetaStateView meta,
                                                              ControlReplies shards) {
-  const std::map<std::string, SwitchHold> holds = SwitchHoldsOf(meta, shards);
+  std::map<std::string, SwitchHold> holds = SwitchHoldsOf(meta, shards);
+  if (!GRAPHDB_MUTANT("rule-B11.notices-ended-hold")) AddEndedHolds(meta, shards, &holds);
   for (const auto& [id, found] : holds) {
     if (id == meta.backup().hold().id()) continue;
     const bool everywhere = found.shards == shards.size();
@@ -136,7 +162,7 @@ Task<absl::StatusOr<std::optional<NextChain>>> FindNextChain(const Context& cont
     if (!passed && !everywhere && !HaveOneRole(shards)) {
       co_return absl::UnavailableError("a live migration is changing the role of this database");
     }
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await GiveUp(context, meta, StandingHoldOf(meta, found)));
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await GiveUp(context, meta, found));
   }
   co_return std::optional<NextChain>();
 }

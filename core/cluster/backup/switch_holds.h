@@ -18,8 +18,9 @@ struct NextChain {
   bool primary_lost = false;
 };
 
-// The oldest waiting hold that is intact. It releases older ones, and records their holes.
-// `shards` were read after `meta`. kUnavailable while the shards are still taking one.
+// The oldest waiting hold that is intact. It releases older ones, and records their holes and
+// those of holds that have ended unused. `shards` were read after `meta`. kUnavailable while the
+// shards are still taking one.
 Task<absl::StatusOr<std::optional<NextChain>>> FindNextChain(const control::Context& context,
                                                              v1::MetaStateView meta,
                                                              control::ControlReplies shards);

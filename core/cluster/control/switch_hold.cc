@@ -44,4 +44,8 @@ bool IsSwitchHoldOf(const v1::MetaStateView& meta, const v1::ShardHold& hold) {
   return hold.has_primary_from() && absl::StartsWith(hold.id(), NameOfBackup(meta));
 }
 
+bool IsSwitchHoldOf(const v1::MetaStateView& meta, const v1::SwitchHoldMark& mark) {
+  return absl::StartsWith(mark.id(), NameOfBackup(meta));
+}
+
 }  // namespace graphdb::cluster::control

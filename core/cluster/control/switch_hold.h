@@ -4,6 +4,8 @@
 // Invariants:
 //   1. Its id names the backup, so a backup that was started later does not use it.
 //   2. It expires unless the backup renews it, so no hold lasts that nobody knows of.
+//   3. The shard keeps a mark of its last one, and each one has the mark of the one before it. A
+//      hold that ends before the backup has seen it is therefore noticed.
 //
 // Deterministic thread only.
 #pragma once
@@ -21,7 +23,8 @@ inline constexpr uint64_t kSwitchHoldMs = 86'400'000;
 void AddSwitchHold(const Context& context, const v1::MetaStateView& meta, Timestamp copied_through,
                    v1::SetLiveRole* set);
 
-// Whether `hold` was taken at a switch for the backup that `meta` describes.
+// Whether the hold was taken at a switch for the backup that `meta` describes.
 bool IsSwitchHoldOf(const v1::MetaStateView& meta, const v1::ShardHold& hold);
+bool IsSwitchHoldOf(const v1::MetaStateView& meta, const v1::SwitchHoldMark& mark);
 
 }  // namespace graphdb::cluster::control
