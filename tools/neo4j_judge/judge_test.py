@@ -192,6 +192,15 @@ class JudgeTest(unittest.TestCase):
                                lambda case, text: column(2))
             self.assertEqual(judge.examine(writing) is None, excused)
 
+    def test_stated_order_may_leave_only_listed_differences(self):
+        update = join("SET", " ", series(", ", [join("a.i = vector.similarity.cosine(a.v, v)")]))
+        loop = join(join("FOREACH (", "v", " IN [[1], [2]] | "), series(" ", [update]), ")")
+        writing = Case(writes.GRAMMAR, (loop,), random_graph("1"), writes=True)
+        for answer, excused in ((0.5000001, True), (0.51, False)):
+            judge = self.judge(lambda case, text: column(answer if "UNWIND" in text else 1.0),
+                               lambda case, text: column(0.5))
+            self.assertEqual(judge.examine(writing) is None, excused)
+
     def test_write_that_depends_on_an_open_order_of_rows_is_unspecified(self):
         for source, excused in (("MATCH (a)", True), ("MATCH (a) WITH a ORDER BY a.id", False)):
             statement = series(" ", [source, join("DELETE a", kind="update")])
@@ -283,6 +292,27 @@ class KnownTest(unittest.TestCase):
         for seconds, excused in ((3600, True), (7200, False)):
             difference, = found(column(moment(0)), column(moment(seconds)), repeated)
             self.assertEqual(known.rule_for(difference) is not None, excused, seconds)
+
+    def test_rules_for_neo4js_defects_excuse_nothing_else(self):
+        projection = "RETURN [m IN [{a: 1}] | m {.*, a: null}][0]"
+        total = "UNWIND [2147483647, 0.1, -2147483648] AS x RETURN sum(x)"
+        distance = "RETURN point.distance(point({x: 1e300, y: 0}), point({x: 0, y: 0}))"
+        step = Answer(error=ARGUMENT, message="Step argument to 'range()' cannot be zero")
+        for statement, first, second, excused in [
+                (projection + ".a", column(1), column(None), True),
+                (projection + ".a", column(1), column(2), False),
+                (projection + ".b", column(1), column(None), False),
+                (projection, column({"a": None}), column({"a": 1}), False),
+                (total, column(-0.9), column(-0.9000001), True),
+                (total, column(-0.9), column(-0.91), False),
+                ("UNWIND [1, 0.1] AS x RETURN sum(x)", column(1.1), column(1.1000001), False),
+                (distance, column(math.inf), column(1e300), True),
+                (distance, column(math.inf), column(1e30), False),
+                (distance, column(1e300), column(math.inf), False),
+                ("RETURN range(null, 1, 0)", step, column(None), True),
+                ("RETURN range(0, 1, 0)", step, column(None), False)]:
+            difference, = found(first, second, statement)
+            self.assertEqual(known.rule_for(difference) is not None, excused, difference)
 
     def test_no_rule_excuses_a_plain_difference(self):
         failure = Answer(error=ARGUMENT, message="no")

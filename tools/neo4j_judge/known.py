@@ -149,7 +149,9 @@ RULES = [
          cells=operator.eq),
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
-    Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}"),
+    # The statement reads the key from the projection, and GraphDB's result is null.
+    Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}\]\[0\]\)?(\.a\b|\['a'\])",
+         cells=lambda a, b: b is None),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
