@@ -1,6 +1,7 @@
 #include "core/shard/image_read.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,11 +9,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/coding.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/applier.h"
+#include "core/shard/index/counts.h"
 #include "core/shard/index/journal.h"
+#include "core/shard/index/version_reader.h"
 #include "core/shard/live_side.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/image/image_page.h"
@@ -46,8 +50,10 @@ class PageWriter {
         changed_(changed),
         limits_(limits) {}
 
-  // Returns the key at which the page became full, or an empty string.
-  absl::StatusOr<std::string> Add(const KeyRange& range) {
+  // Adds the part of `range` from the key `from` on, unless the page has ended. Ranges ascend.
+  absl::Status Add(KeyRange range, const std::string& from) {
+    if (ended() || range.end <= from) return absl::OkStatus();
+    range.begin = std::max(range.begin, from);
     storage::SkippingIterator it(reader_, range.begin, range.end, dead_at_);
     while (it.Valid()) {
       absl::string_view key;
@@ -55,7 +61,10 @@ class PageWriter {
       if (!storage::SplitVersionedKey(it.key(), &key, &ts) || !IsWhole(key)) {
         return absl::DataLossError("a key among the versions is malformed");
       }
-      if (full()) return std::string(key);
+      if (full()) {
+        page.set_resume(std::string(key));
+        break;
+      }
       ++keys_;
       key_.assign(key.data(), key.size());
       if (ts <= dead_at_ && storage::IsTombstone(it.key(), it.value()).value_or(false)) {
@@ -68,18 +77,19 @@ class PageWriter {
         Skip(it);
       }
     }
-    GRAPHDB_RETURN_IF_ERROR(it.status());
-    return std::string();
+    return it.status();
   }
 
+  bool ended() const { return !page.resume().empty(); }
+
+  v1::ImagePage page;
+
+ private:
   bool full() const {
     return keys_ >= limits_.keys_max ||
            page.nodes().size() + page.relationships().size() >= limits_.bytes_max;
   }
 
-  v1::ImagePage page;
-
- private:
   static bool IsWhole(absl::string_view key) {
     if (key.size() < kNodeKeyBytes) return false;
     return storage::TagOfKey(key) == Tag::kNode || key.size() > kTypeOffset + kEdgeTailBytes;
@@ -145,24 +155,57 @@ class PageWriter {
   size_t keys_ = 0;
 };
 
-// Adds the parts of `ranges`, which are sorted, from the key `from` on.
-absl::StatusOr<v1::ImagePage> Fill(PageWriter writer, std::vector<KeyRange> ranges,
-                                   const std::string& from) {
-  for (KeyRange& range : ranges) {
-    if (range.end <= from) continue;
-    range.begin = std::max(range.begin, from);
-    GRAPHDB_ASSIGN_OR_RETURN(std::string resume, writer.Add(range));
-    if (resume.empty()) continue;
-    writer.page.set_resume(std::move(resume));
-    break;
+absl::Status AddAll(PageWriter& writer, Tag tag, const v1::ShardStateRecord& state,
+                    const std::string& from) {
+  const storage::SlotSet slots = SlotsOf(state);
+  for (const storage::SlotRange& span : slots.ranges()) {
+    GRAPHDB_RETURN_IF_ERROR(writer.Add(storage::LogicalRange(tag, span), from));
   }
-  return std::move(writer.page);
+  return absl::OkStatus();
 }
 
-// The keys of the nodes and outgoing relationships that may have been written above `since`. Unset
+// Adds the nodes `ids`, or their outgoing relationships. A page may take only a few of them, so
+// they are sorted only as far as they are used.
+absl::Status AddListed(PageWriter& writer, Tag tag, const std::vector<uint64_t>& ids,
+                       const std::string& from) {
+  const KeyRange all = AllKeysOf(tag);
+  if (writer.ended() || all.end <= from) return absl::OkStatus();
+  const Slot first =
+      from > all.begin && from.size() >= kNodeOffset ? storage::SlotOfKey(from) : Slot(0);
+  std::vector<std::pair<Slot, ElementId>> left;
+  for (const uint64_t id : ids) {
+    const Slot slot = storage::SlotOf(ElementId(id));
+    if (slot >= first) left.emplace_back(slot, ElementId(id));
+  }
+  std::ranges::make_heap(left, std::greater());
+  for (ElementId last; !left.empty() && !writer.ended(); left.pop_back()) {
+    std::ranges::pop_heap(left, std::greater());
+    const ElementId id = left.back().second;
+    if (std::exchange(last, id) == id) continue;
+    GRAPHDB_RETURN_IF_ERROR(writer.Add(tag == Tag::kNode
+                                           ? storage::PrefixRange(storage::NodeKey(id))
+                                           : storage::EdgeRange(id, graph::Direction::kOutgoing),
+                                       from));
+  }
+  return absl::OkStatus();
+}
+
+// Whether reading all nodes of the shard costs less than looking so many up.
+absl::StatusOr<bool> AreMuchOfShard(const env::KvReader& reader, ShardId shard,
+                                    const v1::ShardStateRecord& state, size_t nodes) {
+  constexpr Threshold kScannedChangesMin{"image-scanned-changes", 1'000};
+  constexpr size_t kStepsPerLookup = 4;
+  if (nodes < kScannedChangesMin()) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(
+      const std::vector<uint64_t> all,
+      CountsAt(reader, shard, state.indexes(), {v1::CountElements()}, kMaxTimestamp));
+  return !all.empty() && nodes * kStepsPerLookup >= all[0];
+}
+
+// Adds the nodes and outgoing relationships that may have been written above `since`. Returns false
 // if they are so many that a gateway had better read the whole graph.
-absl::StatusOr<std::optional<std::vector<KeyRange>>> WrittenRanges(const env::KvReader& reader,
-                                                                   ShardId shard, Timestamp since) {
+absl::StatusOr<bool> AddWritten(PageWriter& writer, const env::KvReader& reader, ShardId shard,
+                                const v1::ShardStateRecord& state, const v1::ImageRead& read) {
   constexpr Threshold kWrittenNodesMax{"image-changed-nodes", 200'000};  // read_cache.changes_max
   std::vector<uint64_t> nodes;
   std::vector<uint64_t> edge_nodes;
@@ -173,21 +216,16 @@ absl::StatusOr<std::optional<std::vector<KeyRange>>> WrittenRanges(const env::Kv
     }
     return nodes.size() + edge_nodes.size() > kWrittenNodesMax();
   };
-  GRAPHDB_ASSIGN_OR_RETURN(const bool too_many, AnyCommitAfter(reader, shard, since, add));
-  if (too_many) return std::nullopt;
-  std::vector<KeyRange> ranges;
-  for (std::vector<uint64_t>* const ids : {&nodes, &edge_nodes}) {
-    std::sort(ids->begin(), ids->end());
-    ids->erase(std::unique(ids->begin(), ids->end()), ids->end());
-    for (const uint64_t id : *ids) {
-      ranges.push_back(ids == &nodes
-                           ? storage::PrefixRange(storage::NodeKey(ElementId(id)))
-                           : storage::EdgeRange(ElementId(id), graph::Direction::kOutgoing));
-    }
-  }
-  std::sort(ranges.begin(), ranges.end(),
-            [](const KeyRange& a, const KeyRange& b) { return a.begin < b.begin; });
-  return ranges;
+  GRAPHDB_ASSIGN_OR_RETURN(const bool too_many,
+                           AnyCommitAfter(reader, shard, Timestamp(read.since()), add));
+  if (too_many) return false;
+  static_assert(Tag::kEdge < Tag::kNode);
+  GRAPHDB_RETURN_IF_ERROR(AddListed(writer, Tag::kEdge, edge_nodes, read.from()));
+  GRAPHDB_ASSIGN_OR_RETURN(const bool scans, AreMuchOfShard(reader, shard, state, nodes.size()));
+  if (scans) GRAPHDB_COVER("shard.image_changes_scanned");
+  GRAPHDB_RETURN_IF_ERROR(scans ? AddAll(writer, Tag::kNode, state, read.from())
+                                : AddListed(writer, Tag::kNode, nodes, read.from()));
+  return true;
 }
 
 }  // namespace
@@ -211,26 +249,20 @@ absl::StatusOr<v1::ImagePage> ReadImagePage(const env::KvReader& reader, ShardId
   if (lineage.empty() || since > ts || (!covered && !GRAPHDB_MUTANT("rule-R2.journal-covers"))) {
     return v1::ImagePage();
   }
-  std::vector<KeyRange> ranges;
+  const bool by_journal = read.part() == v1::ImageRead::CHANGES;
   std::optional<PageWriter::Interval> changed;
-  if (read.part() == v1::ImageRead::CHANGES) {
-    GRAPHDB_ASSIGN_OR_RETURN(auto written, WrittenRanges(reader, shard, since));
-    if (!written.has_value()) return v1::ImagePage();
-    ranges = *std::move(written);
-    changed.emplace(since, ts);
-  } else {
-    if (read.since() != 0) changed.emplace(Timestamp(read.since()), ts);
-    const Tag tag = read.part() == v1::ImageRead::NODES ? Tag::kNode : Tag::kEdge;
-    const storage::SlotSet slots = SlotsOf(state);
-    for (const storage::SlotRange& span : slots.ranges()) {
-      ranges.push_back(storage::LogicalRange(tag, span));
-    }
-  }
+  if (by_journal || read.since() != 0) changed.emplace(Timestamp(read.since()), ts);
   const Timestamp at = read.backward() && !GRAPHDB_MUTANT("rule-R2.backward") ? since : ts;
-  GRAPHDB_ASSIGN_OR_RETURN(v1::ImagePage page, Fill(PageWriter(reader, at, changed, limits),
-                                                    std::move(ranges), read.from()));
-  page.set_lineage(std::move(lineage));
-  return page;
+  PageWriter writer(reader, at, changed, limits);
+  if (by_journal) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool listed, AddWritten(writer, reader, shard, state, read));
+    if (!listed) return v1::ImagePage();
+  } else {
+    const Tag tag = read.part() == v1::ImageRead::NODES ? Tag::kNode : Tag::kEdge;
+    GRAPHDB_RETURN_IF_ERROR(AddAll(writer, tag, state, read.from()));
+  }
+  writer.page.set_lineage(std::move(lineage));
+  return std::move(writer.page);
 }
 
 }  // namespace graphdb::shard

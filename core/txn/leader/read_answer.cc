@@ -100,7 +100,15 @@ bool MayBeSmall(const shard::StoredRead& read, Timestamp ts, const shard::ReadOp
   }
   if (read.search.has_value() && read.search->has_constraint()) return false;
   if (read.for_copy && !read.ranges.empty()) return false;
-  if (read.image.has_value() && read.image->part() != v1::ImageRead::CHANGES) return false;
+  if (read.image.has_value() &&
+      (read.image->part() != v1::ImageRead::CHANGES || !read.image->from().empty())) {
+    return false;
+  }
+  // The page before it was full, so an attempt on the event loop would probably be wasted.
+  if (read.search.has_value() && read.search->from().size() > 1 &&
+      read.search->limit() > steps_max) {
+    return false;
+  }
   size_t steps = read.keys.size();
   if (steps > 1 && options.nodes != nullptr) {
     const size_t cached = options.nodes->Prefetch(read.keys);
