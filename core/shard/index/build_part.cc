@@ -5,6 +5,7 @@
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
 #include "core/shard/index/build.h"
+#include "core/shard/index/counts.h"
 
 namespace graphdb::shard {
 namespace {
@@ -27,7 +28,12 @@ PartWriter::PartWriter(ShardId shard, v1::ShardStateRecord state, std::optional<
 }
 
 absl::StatusOr<bool> PartWriter::Continue(absl::FunctionRef<bool()> should_pause) {
-  if (!source_.has_value()) source_.emplace(*tools_.snapshot, shard_, state_, only_[0]);
+  if (!source_.has_value()) {
+    const v1::ShardIndex& index = only_[0];
+    GRAPHDB_ASSIGN_OR_RETURN(
+        const bool dense, IsDenseLabel(*tools_.snapshot, shard_, state_.indexes(), index.label()));
+    source_.emplace(*tools_.snapshot, shard_, state_, index, dense && !index.relationships());
+  }
   do {
     GRAPHDB_ASSIGN_OR_RETURN(const bool more, sorted_ ? LoadNext() : DeriveNext());
     if (more) continue;

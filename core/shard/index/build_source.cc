@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
@@ -38,11 +39,17 @@ std::vector<std::string> ListPrefixesOf(ShardId shard, const v1::ShardStateRecor
 }  // namespace
 
 BuildSource::BuildSource(const env::KvReader& reader, ShardId shard,
-                         const v1::ShardStateRecord& state, const v1::ShardIndex& index)
+                         const v1::ShardStateRecord& state, const v1::ShardIndex& index, bool scans)
     : reader_(reader), wanted_(KeyAt(index.relationships(), "")) {
   const storage::Tag tag = TagOfElements(index.relationships());
   const std::string& cursor = index.cursor();
-  for (const std::string& prefix : ListPrefixesOf(shard, state, index)) {
+  std::vector<std::string> prefixes = ListPrefixesOf(shard, state, index);
+  if (scans && !prefixes.empty()) {
+    GRAPHDB_COVER("shard.build_scans_nodes");
+    labels_ = &index;
+    prefixes.clear();
+  }
+  for (const std::string& prefix : prefixes) {
     const std::string first = absl::StrCat(prefix, cursor.empty() ? "" : PositionOfKey(cursor));
     lists_.push_back({prefix.size(), reader.Iterate(first, storage::PrefixRange(prefix).end)});
   }
@@ -60,7 +67,21 @@ BuildSource::BuildSource(const env::KvReader& reader, ShardId shard,
   std::reverse(ranges_.begin(), ranges_.end());
 }
 
-absl::StatusOr<bool> BuildSource::Next() { return lists_.empty() ? NextStored() : NextListed(); }
+absl::StatusOr<bool> BuildSource::Next() {
+  if (labels_ != nullptr) return NextLabeled();
+  return lists_.empty() ? NextStored() : NextListed();
+}
+
+absl::StatusOr<bool> BuildSource::NextLabeled() {
+  for (;;) {  // each round passes a version
+    GRAPHDB_ASSIGN_OR_RETURN(const bool more, NextStored());
+    if (!more) return false;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key(), value()));
+    if (tombstone) continue;
+    GRAPHDB_ASSIGN_OR_RETURN(const bool applies, AppliesTo(*labels_, key(), value().substr(1)));
+    if (applies) return true;
+  }
+}
 
 absl::StatusOr<bool> BuildSource::NextListed() {
   for (;;) {  // each round passes an entry

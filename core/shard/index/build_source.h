@@ -21,9 +21,11 @@ namespace graphdb::shard {
 
 class BuildSource {
  public:
-  // It begins before the version at the cursor of `index`.
+  // It begins before the version at the cursor of `index`, which outlives it. If it `scans`, it
+  // finds the same versions without reading the indexes of the labels, and one call of Next may
+  // pass any number of others.
   BuildSource(const env::KvReader& reader, ShardId shard, const v1::ShardStateRecord& state,
-              const v1::ShardIndex& index);
+              const v1::ShardIndex& index, bool scans = false);
 
   // Returns false at the end.
   absl::StatusOr<bool> Next();
@@ -42,8 +44,10 @@ class BuildSource {
 
   absl::StatusOr<bool> NextListed();
   absl::StatusOr<bool> NextStored();
+  absl::StatusOr<bool> NextLabeled();
 
   const env::KvReader& reader_;
+  const v1::ShardIndex* labels_ = nullptr;  // set if it tests each version for these
   std::vector<List> lists_;
   std::string wanted_;                     // with lists: the key that one of them names
   std::vector<storage::KeyRange> ranges_;  // without lists: what is left, last first

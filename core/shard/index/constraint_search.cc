@@ -79,22 +79,15 @@ absl::Status AddToSummary(const v1::ConstraintSearch& search, const std::vector<
   return absl::OkStatus();
 }
 
-// The label index costs a second step for each node, which pays only if it leaves out enough
-// others.
-absl::StatusOr<bool> HasMostNodes(const SearchContext& context, const v1::NodeFilter& filter) {
-  if (filter.relationships()) return false;
-  CountMap counts;
-  GRAPHDB_RETURN_IF_ERROR(AddEstimates(context.reader, context.shard, &counts));
-  const int64_t all = counts[{Counted::kNodes, ""}];
-  return HasElementCounts(context.state.indexes()) && all > 0 &&
-         counts[{Counted::kNodes, filter.label()}] >= all - all / 3;
-}
-
 absl::StatusOr<v1::SearchResult> SummarizeElements(const SearchContext& context,
                                                    const v1::SearchNodes& search) {
   const v1::NodeFilter& filter = search.filter();
   const std::vector<std::string> names = NamesOf(search.constraint().properties());
-  GRAPHDB_ASSIGN_OR_RETURN(const bool reads_all, HasMostNodes(context, filter));
+  bool reads_all = false;
+  if (!filter.relationships()) {
+    GRAPHDB_ASSIGN_OR_RETURN(reads_all, IsDenseLabel(context.reader, context.shard,
+                                                     context.state.indexes(), filter.label()));
+  }
   ElementScan scan(context, filter.relationships(), reads_all ? std::string() : filter.label());
   v1::SearchResult result;
   size_t visits = 0;

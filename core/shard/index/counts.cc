@@ -264,6 +264,16 @@ absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, Shar
   return counts;
 }
 
+absl::StatusOr<bool> IsDenseLabel(const env::KvReader& reader, ShardId shard,
+                                  const v1::IndexState& state, const std::string& label) {
+  if (label.empty() || !HasElementCounts(state)) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(const int64_t all,
+                           StoredCount(reader, CountKey(shard, {Counted::kNodes, ""})));
+  GRAPHDB_ASSIGN_OR_RETURN(const int64_t labeled,
+                           StoredCount(reader, CountKey(shard, {Counted::kNodes, label})));
+  return labeled > 0 && 3 * labeled >= 2 * all;
+}
+
 absl::StatusOr<std::vector<int64_t>> TextTotalsAt(const env::KvReader& reader, ShardId shard,
                                                   const v1::IndexState& state,
                                                   const v1::ShardIndex& index, Timestamp ts) {

@@ -61,6 +61,11 @@ absl::StatusOr<std::vector<uint64_t>> CountsAt(const env::KvReader& reader, Shar
                                                const std::vector<v1::CountElements>& wanted,
                                                Timestamp ts);
 
+// Whether so many nodes have the label that reading all nodes costs less than reading its index and
+// then each of its nodes.
+absl::StatusOr<bool> IsDenseLabel(const env::KvReader& reader, ShardId shard,
+                                  const v1::IndexState& state, const std::string& label);
+
 // As text::Totals; empty if the shard cannot tell without a scan.
 absl::StatusOr<std::vector<int64_t>> TextTotalsAt(const env::KvReader& reader, ShardId shard,
                                                   const v1::IndexState& state,

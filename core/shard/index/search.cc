@@ -43,19 +43,9 @@ const v1::ShardIndex* IndexFor(const SearchContext& context, const v1::NodeFilte
   return FindBuilt(context.state.indexes(), wanted);
 }
 
-// Whether so many nodes have the label that reading all nodes costs less than reading its index and
-// then each of its nodes.
 absl::StatusOr<bool> IsDense(const SearchContext& context, const v1::NodeFilter& filter) {
-  if (filter.relationships() || filter.label().empty()) return false;
-  if (context.limits.elements_max < kDenseScanPageMin()) return false;
-  std::vector<v1::CountElements> wanted(2);
-  wanted[0].set_name(filter.label());
-  GRAPHDB_ASSIGN_OR_RETURN(
-      const std::vector<uint64_t> counts,
-      CountsAt(context.reader, context.shard, context.state.indexes(), wanted, kMaxTimestamp));
-  if (counts.empty() || counts[0] == 0 || 3 * counts[0] < 2 * counts[1]) return false;
-  GRAPHDB_COVER("shard.dense_label_scan");
-  return true;
+  if (filter.relationships() || context.limits.elements_max < kDenseScanPageMin()) return false;
+  return IsDenseLabel(context.reader, context.shard, context.state.indexes(), filter.label());
 }
 
 // The elements that have some trigrams of a substring, or a text that is too long for trigrams.
@@ -123,6 +113,8 @@ class Page {
     const v1::NodeFilter& filter = search_.filter();
     GRAPHDB_ASSIGN_OR_RETURN(const bool dense,
                              index == nullptr ? IsDense(context_, filter) : false);
+    if (dense) GRAPHDB_COVER("shard.dense_label_scan");
+    if (dense && GRAPHDB_MUTANT("rule-X1.dense-scan-tests-label")) filters_.Clear();
     ElementScan scan(context_, filter.relationships(), dense ? "" : filter.label(), index);
     const auto take = [&](const VisibleEntry& entry) -> absl::Status {
       const std::string key = scan.KeyOf(entry);
