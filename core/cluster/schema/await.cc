@@ -13,7 +13,7 @@
 namespace graphdb::cluster::schema {
 namespace {
 
-constexpr Duration kPollFirst = Duration::Milliseconds(5);
+constexpr Duration kPollFirst = Duration::Milliseconds(2);
 constexpr Duration kPollMax = Duration::Milliseconds(200);
 
 absl::Status ProcedureError(absl::string_view detail, std::string message) {
@@ -68,6 +68,8 @@ class IndexWatch {
 
 }  // namespace
 
+Duration LongerPause(Duration pause, Duration most) { return std::min(pause + pause / 4, most); }
+
 double PercentBuilt(const control::ControlReplies& replies, const std::string& name) {
   double sum = 0;
   for (const v1::ShardControlReply& shard : replies) {
@@ -82,7 +84,7 @@ Task<absl::Status> AwaitIndexes(const control::Context& context, std::optional<s
                                 Duration timeout, std::shared_ptr<txn::RunControl> control) {
   const Instant end = context.env.clock.Monotonic() + timeout;
   IndexWatch watch(context, std::move(name));
-  for (Duration pause = kPollFirst;; pause = std::min(pause * 2, kPollMax)) {
+  for (Duration pause = kPollFirst;; pause = LongerPause(pause, kPollMax)) {
     const absl::StatusOr<std::string> pending = co_await watch.FindPending();
     if (pending.ok() && pending->empty()) co_return absl::OkStatus();
     const Duration left = end - context.env.clock.Monotonic();

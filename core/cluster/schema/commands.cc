@@ -370,7 +370,7 @@ class Commands final : public cypher::SchemaCommands {
 
   Task<absl::Status> AwaitOnline(v1::Schema schema, std::string name, bool constraint) {
     const std::string origin = schema.origin().SerializeAsString();
-    for (Duration pause = kPauseFirst;; pause = std::min(pause * 2, kPauseMax)) {
+    for (Duration pause = kPauseFirst;; pause = LongerPause(pause, kPauseMax)) {
       const v1::SchemaRequest* const own = OwnRequest(schema);
       if (own != nullptr && !own->failure().empty()) {
         co_return CreationError(constraint, own->failure());
