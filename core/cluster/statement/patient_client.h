@@ -24,6 +24,7 @@ class PatientClient final : public txn::ShardClient {
   explicit PatientClient(txn::ShardClient& inner) : inner_(inner) {}
 
   Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) override;
+  ShardClient& Lasting() override { return inner_.Lasting(); }
   void BeginReads(Timestamp ts, const absl::Status* stop) override;
   void EndReads(Timestamp ts, const absl::Status* stop) override;
 

@@ -18,8 +18,8 @@ struct CommitParts {
 
 // Whether one log entry per shard would keep a node busy for too long.
 bool IsLarge(const TransactionView& view);
-// Whether a large transaction may nevertheless take one entry, which writes no intents and so costs
-// about half as much. That needs a single shard, and a node that has nothing else to do.
+// Whether a large transaction may nevertheless take one entry, which writes no intents. That needs
+// a single shard, and a node that has nothing else to do.
 bool MayCommitWhole(const TransactionView& view, Instant begun, size_t result_bytes);
 // Each part gets the fields of `common`. It takes the values out of the buffer, and leaves the
 // keys.

@@ -150,7 +150,15 @@ AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
     co_return co_await FindInOrder(std::move(read), std::move(from));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const PartCursors cursors, CursorsOf(cursor));
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results, co_await AskParts(client_, read, cursors));
+  GRAPHDB_CO_ASSIGN_OR_RETURN(const PartResults results,
+                              co_await ahead_.Ask(client_, read, cursors));
+  page.next = NextCursor(results);
+  // A caller that has taken two pages and does not expect few elements probably takes them all.
+  if (cursor.has_value() && page.next.has_value() &&
+      search.enough > view_.limits().page_nodes_max) {
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const PartCursors following, CursorsOf(page.next));
+    ahead_.Request(client_, read, following);
+  }
   const auto in_page = [&](absl::string_view entry, absl::string_view key) {
     const uint16_t shard = client_.map().ShardOf(storage::SlotOfKey(key)).value();
     const auto from = cursors.find(shard);
@@ -158,7 +166,6 @@ AsyncOr<ElementPage> ElementSearcher::Find(ElementSearch search,
   };
   GRAPHDB_CO_RETURN_IF_ERROR(AddStored(results, &page));
   GRAPHDB_CO_RETURN_IF_ERROR(AddOwn(filter, in_page, &page));
-  page.next = NextCursor(results);
   co_return page;
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/txn/client/own_elements.h"
+#include "core/txn/client/page_ahead.h"
 #include "core/txn/client/search_pages.h"
 #include "core/txn/client/transaction_view.h"
 
@@ -41,6 +42,7 @@ class ElementSearcher {
   TransactionView& view_;
   ShardClient& client_;
   OwnElements own_;
+  PageAhead ahead_;
 };
 
 }  // namespace graphdb::txn

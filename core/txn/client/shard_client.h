@@ -48,6 +48,8 @@ class ShardClient {
  public:
   virtual ~ShardClient() = default;
   virtual Task<absl::StatusOr<v1::ShardResponse>> Send(ShardId shard, v1::ShardRequest request) = 0;
+  // A client that lasts as long as the node, for a request that nobody may wait for.
+  virtual ShardClient& Lasting() { return *this; }
   // Between these two calls, reads at `ts` belong to a statement that has a timeout of its own.
   // They wait for a busy leader until `*stop` is an error, and then no longer for any.
   virtual void BeginReads(Timestamp ts, const absl::Status* stop) {}
