@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cypher/testing/memory_image.h"
 #include "core/cypher/testing/run_query.h"
+#include "core/env/random.h"
 #include "core/shard/planted.h"
 
 namespace graphdb::cypher {
@@ -54,6 +55,59 @@ TEST_F(ImageQueryTest, PathsAreCountedWithoutBeingListed) {
             "[1000000000000]");
   EXPECT_EQ(Ask("MATCH (:Leaf)<-[:R]-()-[:R]->(:Leaf) RETURN count(*)"), "[999000]");
   EXPECT_LT(yields, 5);
+}
+
+// Sparse, with loops and parallel relationships.
+GraphState RandomGraph(Random& random) {
+  GraphState state;
+  const uint64_t nodes = random.Between(1, 9);
+  for (uint64_t id = 1; id <= nodes; ++id) state.nodes[ElementId(id)] = {ElementId(id), {"N"}, {}};
+  for (uint64_t id = 100, end = id + random.Below(nodes + 3); id < end; ++id) {
+    state.relationships[RelationshipId(id)] = {RelationshipId(id),
+                                               random.Chance(3, 4) ? "R" : "S",
+                                               ElementId(random.Between(1, nodes)),
+                                               ElementId(random.Between(1, nodes)),
+                                               {}};
+  }
+  return state;
+}
+
+TEST_F(ImageQueryTest, SearchesOnNumbersAgreeWithTheListOfAllTrails) {
+  const auto rows_of = [this](const std::string& text, const RunOptions& options) {
+    const absl::StatusOr<QueryResult> result = RunQuery(graph_, text, options);
+    EXPECT_TRUE(result.ok()) << text << ": " << result.status();
+    std::multiset<std::string> rows;
+    for (const DatumList& row : result.value_or(QueryResult()).rows) {
+      rows.insert(Datum::List(row).ToString());
+    }
+    return rows;
+  };
+  RunOptions plain;
+  plain.prepare.optimize = false;
+  CoverCounts().clear();
+  for (uint64_t seed = 1; seed <= 1500; ++seed) {
+    Random random(seed);
+    graph_.state = RandomGraph(random);
+    options_.image = *ImageOf(graph_.state, 2, {SIZE_MAX});
+    options_.execute.limits.batch_rows = random.Chance(1, 2) ? 2 : 1024;
+    const std::string most = random.Chance(1, 6) ? "" : absl::StrCat(random.Between(1, 6));
+    const uint64_t direction = random.Below(4);
+    const std::string hop =
+        absl::StrCat(direction == 0 ? "<" : "", "-[", random.Chance(1, 2) ? ":R" : "", "*",
+                     random.Below(4) == 0 ? 0 : 1, "..", most, "]-", direction == 1 ? ">" : "");
+    const std::string reach = "MATCH (a:N)" + hop + "(b) RETURN DISTINCT id(a), id(b)";
+    ASSERT_EQ(rows_of(reach, options_), rows_of(reach, plain)) << seed << ": " << reach;
+    const std::string pairs = "MATCH (a:N), (b:N) WHERE a <> b MATCH p = ";
+    ASSERT_EQ(rows_of(pairs + "shortestPath((a)" + hop +
+                          "(b)) RETURN id(a), id(b), length(p), all(i IN range(1, length(p)) WHERE "
+                          "nodes(p)[i - 1] IN [startNode(relationships(p)[i - 1]), "
+                          "endNode(relationships(p)[i - 1])]) AND last(nodes(p)) = b",
+                      options_),
+              rows_of(pairs + "(a)" + hop + "(b) RETURN id(a), id(b), min(length(p)), true", plain))
+        << seed << ": " << hop;
+  }
+  EXPECT_GE(CoverCounts()["query.reach_on_image"], 1500u);
+  EXPECT_GE(CoverCounts()["query.path_on_image"], 1500u);
 }
 
 TEST_F(ImageQueryTest, ACountThatOverflowsIsAnError) {

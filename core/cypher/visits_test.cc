@@ -147,6 +147,10 @@ TEST_F(VisitsTest, EachKindOfReadIsListed) {
            {"lists", "MATCH (a)-[*1..2]->(b) RETURN DISTINCT id(b)"},
            {"lists", "MATCH (b) WHERE id(b) = 6 RETURN length(shortestPath((a)-[*]-(b)))"},
            {"lists", "MATCH p = SHORTEST 2 (a)(()-[:R]->()){2,}(b) RETURN id(b), length(p)"},
+           {"meeting", "MATCH (b) WHERE id(b) = 8 RETURN length(shortestPath((a)-[*]->(b)))"},
+           {"relationships",
+            "MATCH (b) WHERE id(b) = 7 MATCH p = shortestPath((a)-[*]-(b)) "
+            "RETURN relationships(p)[0].w"},
            {"ends", "MATCH (a)-[:R]->(:N) RETURN count(*)"},
            {"ends", "MATCH (a)-[:R]->(b:Rare) RETURN id(b)"},
            {"columns", "MATCH (a)-[:R]->(b) RETURN sum(b.x)"},

@@ -349,10 +349,13 @@ TEST(BodyRunnerTest, AnErrorOfAScanThatIsReadAheadFollowsTheEarlierBatches) {
   options.execute.limits.batch_rows = 3;
   const std::string text =
       "MATCH (p:P) WHERE 1 / (p.i - 17) <= 0 CALL (p) { SET p.done = 1 } IN TRANSACTIONS OF 3 ROWS";
-  const std::string effect = EffectOf(graph, text, options, 1024);
-  EXPECT_TRUE(absl::StrContains(effect, "zero") && absl::StrContains(effect, "done")) << effect;
   const std::string plain = EffectOf(graph, "/*+ plain */" + text, options, 1024);
-  EXPECT_EQ(effect.substr(effect.find("\nP{")), plain.substr(plain.find("\nP{")));
+  EXPECT_TRUE(absl::StrContains(plain, "zero") && absl::StrContains(plain, "done")) << plain;
+  EXPECT_TRUE(HoldsAndIsGuarded("query.ahead-defers-error", [&] {
+    const std::string effect = EffectOf(graph, text, options, 1024);
+    return absl::StrContains(effect, "zero") &&
+           effect.substr(effect.find("\nP{")) == plain.substr(plain.find("\nP{"));
+  }));
 }
 
 TEST(BodyRunnerTest, TheUsualLoadsRunTogether) {

@@ -33,6 +33,30 @@ graph::Direction Opposite(graph::Direction direction) {
                                                   : graph::Direction::kOutgoing;
 }
 
+std::vector<image::Number> NodesOf(const Column& column, size_t rows,
+                                   const image::GraphImage& image) {
+  std::vector<image::Number> nodes(rows, image::kNoNumber);
+  if (column.type == Column::Type::kNode) {
+    for (size_t row = 0; row < rows; ++row) nodes[row] = column.Number(row);
+    for (size_t row = 0; row < column.nulls.size(); ++row) {
+      if (column.nulls[row] != 0) nodes[row] = image::kNoNumber;
+    }
+  }
+  for (size_t row = 0; row < column.datums.size(); ++row) {
+    if (column.datums[row].is_node()) nodes[row] = NumberOf(*column.datums[row].node(), image);
+  }
+  return nodes;
+}
+
+absl::StatusOr<std::vector<image::Number>> StartNodesOf(const Columns& rows, int slot,
+                                                        const image::GraphImage& image) {
+  const Column& from = rows[slot];
+  for (size_t row = 0; from.type != Column::Type::kNode && row < rows.rows; ++row) {
+    GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(from.At(row)));
+  }
+  return NodesOf(from, rows.rows, image);
+}
+
 // The lists of one read. They stay in memory while any of them is cached or being visited.
 struct Adjacency::Block {
   Block(ExecutionContext& context, size_t nodes) : lists(nodes), charge(context) {}

@@ -142,6 +142,12 @@ inline Datum ValueOf(ExecutionContext& context, const Edge& edge, Use use) {
 graph::Direction Opposite(graph::Direction direction);
 // TypeError unless it is a node or null.
 absl::Status CheckNodeOrNull(const Datum& value);
+// The numbers in the image; kNoNumber for a value that is no node of it.
+std::vector<image::Number> NodesOf(const Column& column, size_t rows,
+                                   const image::GraphImage& image);
+// The same, but with the error of CheckNodeOrNull.
+absl::StatusOr<std::vector<image::Number>> StartNodesOf(const Columns& rows, int slot,
+                                                        const image::GraphImage& image);
 // Is the relationship in one of these slots, alone or in a list?
 bool UsedBefore(const Datum* row, const std::vector<int>& slots, RelationshipId id);
 // "-[:A|B]->" for EXPLAIN.

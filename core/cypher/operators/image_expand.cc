@@ -28,21 +28,6 @@ using Numbers = std::vector<image::Number>;
 // One step visits at most about so many batches of relationships.
 constexpr Threshold kBatchesPerStep{"expand-step-batches", 16};
 
-// kNoNumber for a value that is no node.
-Numbers NodesOf(const Column& column, size_t rows, const image::GraphImage& image) {
-  Numbers nodes(rows, kNoNumber);
-  if (column.type == Column::Type::kNode) {
-    for (size_t row = 0; row < rows; ++row) nodes[row] = column.Number(row);
-    for (size_t row = 0; row < column.nulls.size(); ++row) {
-      if (column.nulls[row] != 0) nodes[row] = kNoNumber;
-    }
-  }
-  for (size_t row = 0; row < column.datums.size(); ++row) {
-    if (column.datums[row].is_node()) nodes[row] = NumberOf(*column.datums[row].node(), image);
-  }
-  return nodes;
-}
-
 // The relationships that the earlier hops of one row have used.
 class UsedRelationships {
  public:
@@ -161,11 +146,7 @@ class ImageHopOperator : public ColumnOperator {
  private:
   absl::Status BeginBatch() {
     row_ = 0;
-    const Column& from = rows_[plan_.from_slot];
-    for (size_t row = 0; from.type != Column::Type::kNode && row < rows_.rows; ++row) {
-      GRAPHDB_RETURN_IF_ERROR(CheckNodeOrNull(from.At(row)));
-    }
-    from_ = NodesOf(from, rows_.rows, image_);
+    GRAPHDB_ASSIGN_OR_RETURN(from_, StartNodesOf(rows_, plan_.from_slot, image_));
     if (meeting_.has_value()) {
       far_ = NodesOf(rows_[plan_.meeting->slot], rows_.rows, image_);
       if (!GRAPHDB_MUTANT("rule-R3.visits-anchors")) meeting_visits_->AddRows(far_);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/operators/body_rows.h"
 
@@ -56,7 +57,9 @@ Task<absl::Status> InputAhead::Fill() {
                           context_.memory_used() + bytes <= context_.limits().memory_bytes_max / 8;
     if (ready_.size() == kBatchesAheadMax || !has_room || !charge_.Add(bytes).ok()) break;
   }
-  co_return more_.ok() || MayDependOnRows(more_.status()) ? absl::OkStatus() : more_.status();
+  const bool defers =
+      MayDependOnRows(more_.status()) && !GRAPHDB_MUTANT("query.ahead-defers-error");
+  co_return defers ? absl::OkStatus() : more_.status();
 }
 
 }  // namespace graphdb::cypher

@@ -12,6 +12,7 @@
 #include "core/cypher/expression/arguments.h"
 #include "core/cypher/expression/evaluate.h"
 #include "core/cypher/expression/functions.h"
+#include "core/cypher/operators/rows_by_label.h"
 #include "core/cypher/value/compare.h"
 #include "core/cypher/value/error.h"
 #include "core/graph/codec.h"
@@ -112,46 +113,6 @@ const graph::PropertyMap& StoredProperties(const Datum& element) {
   return element.is_node() ? element.node()->node.properties
                            : element.relationship()->relationship.properties;
 }
-
-// Cuts the input of a search into runs of rows that have the same dynamic label.
-class RowsByLabel {
- public:
-  txn::AsyncOr<bool> Next(ExecutionContext& context, const Expr& names, Operator& input,
-                          MemoryCharge& held, Batch* run) {
-    while (next_ == rows_.rows()) {
-      next_ = 0;
-      GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(input, held, &rows_));
-      if (!more) co_return false;
-      labels_.assign(rows_.rows(), "");
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await ForEachRow(context, rows_.rows(), [&](size_t i) {
-        const absl::StatusOr<Datum> value = Evaluate(names, rows_.row(i), context.eval());
-        if (value.ok()) labels_[i] = FirstLabelOf(*value);
-        return IsNeedsFetch(value.status()) ? value.status() : absl::OkStatus();
-      }));
-    }
-    run->Reset(rows_.width());
-    do {
-      run->Add(rows_.row(next_++));
-    } while (next_ < rows_.rows() && labels_[next_] == label());
-    co_return true;
-  }
-
-  // Of the last run.
-  const std::string& label() const { return labels_[next_ - 1]; }
-
- private:
-  // Empty, which stands for all nodes, if there is none. The filter then raises any error.
-  static std::string FirstLabelOf(const Datum& value) {
-    absl::StatusOr<std::vector<std::string>> names = DynamicNames(value);
-    const bool usable =
-        names.ok() && !names->empty() && names->front().size() <= graph::kNameBytesMax;
-    return usable ? std::move(names->front()) : "";
-  }
-
-  Batch rows_;
-  std::vector<std::string> labels_;
-  size_t next_ = 0;
-};
 
 // One search serves a whole batch of rows. Its elements are read in parts that fit into the buffer,
 // and each part is joined with all of the rows.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "core/cypher/expression/evaluate.h"
+#include "core/cypher/operators/image_path_search.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/trails.h"
 
@@ -224,7 +225,9 @@ class ShortestPath : public Operator {
         plan_(plan),
         input_(plan.OpenChild(context)),
         held_(context),
-        ways_(context, plan, plan.use) {}
+        ways_(context, plan, plan.use) {
+    if (ImagePathSearch::Serves(context, plan)) on_image_.emplace(context, plan);
+  }
 
   txn::AsyncOr<bool> Next(Batch* out) override {
     out->Reset(plan_.width);
@@ -235,7 +238,7 @@ class ShortestPath : public Operator {
         GRAPHDB_CO_RETURN_IF_ERROR(co_await EmitTrails(out));
       } else if (next_start_ < starts_.size()) {
         start_.assign(1, starts_[next_start_++]);
-        GRAPHDB_CO_RETURN_IF_ERROR(co_await Begin());
+        GRAPHDB_CO_RETURN_IF_ERROR(co_await Begin(out));
       } else {
         GRAPHDB_CO_ASSIGN_OR_RETURN(const bool more, co_await NextHeld(*input_, held_, &rows_));
         if (!more) co_return false;
@@ -250,17 +253,31 @@ class ShortestPath : public Operator {
  private:
   bool filters() const { return plan_.children.size() > 1; }
 
-  Task<absl::Status> Begin() {
+  Task<absl::Status> Begin(Batch* out) {
     if (start_[0].from == start_[0].to && plan_.min > 0) co_return absl::OkStatus();
     length_ = plan_.min;
     if (plan_.exhaustive) {
       BeginTrails();
       co_return absl::OkStatus();
     }
+    if (on_image_.has_value()) co_return co_await EmitFromImage(out);
     search_.emplace(context_, plan_, ways_, start_[0]);
     GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found, co_await search_->Run());
     length_ = search_->length();
     if (!found) search_.reset();
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> EmitFromImage(Batch* out) {
+    std::vector<Edge> path;
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool found,
+                                co_await on_image_->Find(start_[0].from, start_[0].to, &path));
+    if (!found) co_return absl::OkStatus();
+    length_ = path.size();
+    std::vector<const Edge*> edges;
+    edges.reserve(path.size());
+    for (const Edge& edge : path) edges.push_back(&edge);
+    AddRow(edges, out);
     co_return absl::OkStatus();
   }
 
@@ -340,6 +357,7 @@ class ShortestPath : public Operator {
   size_t next_start_ = 0;
   std::vector<TrailStart> start_;  // the one at hand
   TwoWays ways_;
+  std::optional<ImagePathSearch> on_image_;
   std::optional<TwoSidedSearch> search_;
   std::optional<TrailSearch> trails_;
   uint64_t length_ = 0;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/cypher/operators/image_reach.h"
 #include "core/cypher/operators/nodes.h"
 #include "core/cypher/operators/trails.h"
 #include "core/cypher/value/compare.h"
@@ -228,8 +229,9 @@ class Reach : public VarHop {
 }  // namespace
 
 std::unique_ptr<Operator> VarExpandNode::Open(ExecutionContext& context) const {
-  if (reach_only) return std::make_unique<Reach>(context, *this);
-  return std::make_unique<VarExpand>(context, *this);
+  if (!reach_only) return std::make_unique<VarExpand>(context, *this);
+  if (std::unique_ptr<Operator> on_image = OpenImageReach(context, *this)) return on_image;
+  return std::make_unique<Reach>(context, *this);
 }
 std::string VarExpandNode::Describe() const {
   return absl::StrCat(reach_only ? "Reach" : "VarExpand", into ? "Into " : " ",
