@@ -34,7 +34,7 @@ namespace {
 constexpr int kRequestsKept = 64;
 // Earlier releases record no time of issue. No client numbers this many attempts one by one.
 constexpr Duration kLateRetry = Duration::Seconds(30);
-constexpr Duration kPauseFirst = Duration::Milliseconds(2);
+constexpr Duration kPauseFirst = Duration::Microseconds(500);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
 constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
 constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
