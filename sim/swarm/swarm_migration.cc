@@ -80,6 +80,13 @@ void DrawBackups(uint64_t seed, MigrationPlan* plan) {
   });
   Random rng(StreamSeed(seed, "swarm.live_backups", 0));
   if (rng.Chance(excuses ? 1 : 5, 8)) live.backup = kChoices[rng.Below(std::size(kChoices))];
+  // The backup of the new primary has not yet seen the hold that the switch takes for it.
+  const auto cutover = std::ranges::find(live.steps, LiveStep::Action::kCutover, &LiveStep::action);
+  if (live.backup != 0 && cutover != live.steps.end() && rng.Chance(1, 12)) {
+    live.steps.insert(
+        std::next(cutover),
+        {{LiveStep::Action::kRelease}, {LiveStep::Action::kRepair}, {LiveStep::Action::kSync}});
+  }
   plan->live = LivePlanText(live);
 }
 
