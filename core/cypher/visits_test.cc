@@ -147,7 +147,8 @@ TEST_F(VisitsTest, EachKindOfReadIsListed) {
            {"lists", "MATCH (a)-[*1..2]->(b) RETURN DISTINCT id(b)"},
            {"lists", "MATCH (b) WHERE id(b) = 6 RETURN length(shortestPath((a)-[*]-(b)))"},
            {"lists", "MATCH p = SHORTEST 2 (a)(()-[:R]->()){2,}(b) RETURN id(b), length(p)"},
-           {"meeting", "MATCH (b) WHERE id(b) = 8 RETURN length(shortestPath((a)-[*]->(b)))"},
+           {"meeting", "MATCH (b) WHERE id(b) = 5 RETURN length(shortestPath((a)-[*]->(b)))"},
+           {"anchors", "MATCH (b) WHERE id(b) = 6 MATCH (a)-[:R]->()-[:R]->(b) RETURN count(*)"},
            {"relationships",
             "MATCH (b) WHERE id(b) = 7 MATCH p = shortestPath((a)-[*]-(b)) "
             "RETURN relationships(p)[0].w"},

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "core/graph/codec.h"
+#include "core/shard/index/counts.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/planted.h"
 #include "core/shard/records.h"
@@ -56,36 +56,6 @@ TEST_F(ImageReadTest, PagesListEachNodeOnceAsOfTheirTimestamp) {
     from = page.resume();
   } while (!from.empty());
   EXPECT_EQ(listed, (std::map<uint64_t, int>{{1, 1}, {2, 1}, {3, 1}, {4, 1}, {5, 1}}));
-}
-
-// The shard looks the changed nodes up, unless they are much of it and it has counts.
-TEST_F(ImageReadTest, ChangesAreListedOnceWhetherTheyAreLookedUpOrScanned) {
-  std::map<uint64_t, int> changed;
-  for (const uint64_t commit : {20, 60, 70}) {
-    v1::TxnPart part;
-    for (uint64_t id = 1; id <= 1500; ++id) {
-      if (commit > 50 && id % 3 == 0) continue;
-      if (commit > 50) changed[id] = 1;
-      v1::TxnWrite& write = *part.add_writes();
-      write.set_key(storage::NodeKey(ElementId(id)));
-      write.set_value(graph::EncodeNode({ElementId(id), {absl::StrCat("N", commit)}, {}}));
-    }
-    ASSERT_EQ(m_.Commit(commit - 1, commit, part), v1::VERDICT_DONE);
-  }
-  for (const bool counted : {false, true}) {
-    state_.mutable_indexes()->set_counted(counted);
-    CoverCounts().clear();
-    std::map<uint64_t, int> listed;
-    std::string from;
-    do {
-      const v1::ImagePage page = Read(v1::ImageRead::CHANGES, 50, from);
-      image::PagedNode node;
-      for (ByteReader in(page.nodes()); !in.empty() && image::Read(&in, &node);) ++listed[node.id];
-      from = page.resume();
-    } while (!from.empty());
-    EXPECT_EQ(listed, changed);
-    EXPECT_EQ(CoverCounts().contains("shard.image_changes_scanned"), counted);
-  }
 }
 
 // Node 1 has had relationships to 200 jobs. Job `id` and its relationship were deleted at 20 + id.
@@ -166,6 +136,31 @@ TEST_F(AgedImageTest, ChangesSkipOnlyWhatWasDeletedBeforeThem) {
   EXPECT_EQ(List(v1::ImageRead::CHANGES, 300, 219), (Listed{{200, false}, {201, false}}));
   EXPECT_EQ(List(v1::ImageRead::CHANGES, 300, 219, /*backward=*/true),
             (Listed{{200, true}, {201, true}}));
+}
+
+// The shard looks the changed nodes up, unless its counts show that they are much of it.
+TEST_F(AgedImageTest, ManyChangesAreTheSameWhetherTheyAreLookedUpOrScanned) {
+  env::KvBatch batch;
+  Listed changed;
+  v1::JournalRecord record;
+  for (uint64_t id = 1001; id <= 2500; ++id) {
+    const std::string key = storage::NodeKey(ElementId(id));
+    storage::PutVersion(&batch, key, Timestamp(15), "record");
+    if (id % 3 == 0) continue;
+    changed[id] = id % 7 != 0;
+    changed[id] ? storage::PutVersion(&batch, key, Timestamp(260), "changed")
+                : storage::PutTombstone(&batch, key, Timestamp(260));
+    record.add_nodes(id);
+  }
+  batch.Put(JournalKey(kShard, Timestamp(260), ""), EncodeRecord(record));
+  PutCounts(kShard, {{{Counted::kNodes, ""}, 1500}}, &batch);
+  ASSERT_TRUE(engine_.Write(kShard, LogIndex(2), std::move(batch)).ok());
+  for (const bool counted : {false, true}) {
+    state_.mutable_indexes()->set_counted(counted);
+    CoverCounts().clear();
+    EXPECT_EQ(List(v1::ImageRead::CHANGES, 300, 250), changed);
+    EXPECT_EQ(CoverCounts().contains("shard.image_changes_scanned"), counted);
+  }
 }
 
 TEST_F(ImageReadTest, ChangesFromBeforeTheJournalOrTheReadFloorAreRefused) {
