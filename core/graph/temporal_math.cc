@@ -82,10 +82,12 @@ absl::StatusOr<Temporal> AddDuration(const Temporal& value, const Temporal& dura
 
 absl::StatusOr<Temporal> DurationBetween(const Temporal& from, const Temporal& to,
                                          BetweenUnit unit) {
-  const bool dates = HasDate(from.kind) && HasDate(to.kind);
+  const bool all = unit == BetweenUnit::kAll;
+  // A time takes the other's date, but may be a whole day away from it in another zone.
+  const bool dates =
+      all ? HasDate(from.kind) && HasDate(to.kind) : HasDate(from.kind) || HasDate(to.kind);
   Temporal start = Complete(from, to);
   const Temporal end = Complete(to, from);
-  const bool all = unit == BetweenUnit::kAll;
   DurationSum sum;
   if (dates && (all || unit == BetweenUnit::kMonths)) {
     const int64_t months = MonthsBetween(start.date(), LastWholeDay(start, end));
