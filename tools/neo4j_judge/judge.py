@@ -127,6 +127,7 @@ class Judge:
         try:
             return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
                     self._excuse_of_order(finding) or self._excuse_of_plan(finding) or
+                    self._excuse_of_ties(finding) or
                     self._excuse_without_later_statements(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
@@ -222,6 +223,19 @@ class Judge:
             if all(each.aspect in _STATIC or known.rule_for(each)
                    for each in differences(case, neo4j, finding.graphdb)):
                 return _LISTED + known.OVERLAPPING_ROWS
+        return ""
+
+    def _excuse_of_ties(self, finding: Finding) -> str:
+        """Looks for Neo4j disagreeing with itself if equal rows of a sort are shuffled."""
+        case = finding.case
+        for attempt in range(_SHUFFLES if case.writes else 0):
+            shuffled = tuple(variants.with_shuffled_ties(each, attempt) for each in case.statements)
+            if [each.text for each in shuffled] == [each.text for each in case.statements]:
+                break
+            neo4j, _ = self._run(dataclasses.replace(case, statements=shuffled))
+            if any(each.aspect is finding.difference.aspect
+                   for each in differences(case, finding.neo4j, neo4j)):
+                return _UNSPECIFIED_ORDER
         return ""
 
     def _excuse_of_part(self, finding: Finding) -> str:

@@ -209,6 +209,14 @@ class JudgeTest(unittest.TestCase):
             writing = Case(writes.GRAMMAR, (statement,), random_graph("1"), writes=True)
             self.assertEqual(judge.examine(writing) is None, excused)
 
+    def test_ties_of_a_sort_are_an_excuse_only_if_their_order_matters_to_neo4j(self):
+        sort = join("MATCH (a) WITH a ORDER BY a.id ", Term(("ASC",), "direction"), " SET a.i = 1")
+        writing = Case(writes.GRAMMAR, (sort,), random_graph("1"), writes=True)
+        for answer, excused in ((3, True), (1, False)):
+            judge = self.judge(lambda case, text: column(answer if "ASC, rand()" in text else 1),
+                               lambda case, text: column(2))
+            self.assertEqual(judge.examine(writing) is None, excused)
+
     def test_deleted_node_is_an_excuse_only_if_detaching_it_helps(self):
         deleting = Case(writes.GRAMMAR, (join("MATCH (a) DELETE a"), join("MATCH ()-->()")),
                         random_graph("1"), ending=Ending.COMMIT)
@@ -303,6 +311,9 @@ class KnownTest(unittest.TestCase):
                 (projection + ".a", column(1), column(2), False),
                 (projection + ".b", column(1), column(None), False),
                 (projection, column({"a": None}), column({"a": 1}), False),
+                ("RETURN COLLECT { RETURN 1 }[-1]", column(None), column(1), True),
+                ("RETURN COLLECT { RETURN 1 }[-1]", column(1), column(None), False),
+                ("RETURN COLLECT { RETURN 1 }[0]", column(None), column(1), False),
                 (total, column(-0.9), column(-0.9000001), True),
                 (total, column(-0.9), column(-0.91), False),
                 ("UNWIND [1, 0.1] AS x RETURN sum(x)", column(1.1), column(1.1000001), False),

@@ -103,6 +103,8 @@ def _warns(difference: Difference) -> bool:
 _ROWS, _REFUSED, _ERROR, _ACCEPTED = (
     (Aspect.ROWS,), (Aspect.REFUSED,), (Aspect.ERROR,), (Aspect.ACCEPTED,))
 _SET_TWICE = r"\b(\w+)(?:\.|\[')(\w+)(?:'\])? = [^=]*, \1(?:\.|\[')\2\b"
+_READS_NULLED_KEY = r"\{\.\*, a: null\}\]\[0\]\)?(\.a\b|\['a'\])"
+_FROM_END_OF_COLLECT = r"COLLECT \{[^\[]*\}\[-\d+\]"
 _NOTIFICATION = (Aspect.NOTIFICATION,)
 # After such an error of Neo4j, GraphDB goes on, and may fail for another reason.
 _NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
@@ -149,9 +151,13 @@ RULES = [
          cells=operator.eq),
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
-    # The statement reads the key from the projection, and GraphDB's result is null.
-    Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}\]\[0\]\)?(\.a\b|\['a'\])",
-         cells=lambda a, b: b is None),
+    Rule("Null in a projection", _ROWS, statement=_READS_NULLED_KEY, cells=lambda a, b: b is None),
+    Rule("Null in a projection", _ACCEPTED, statement=_READS_NULLED_KEY + r"\.b\b",
+         neo4j="^Type mismatch: expected a map"),
+    Rule("End of a collection", _ROWS, statement=_FROM_END_OF_COLLECT,
+         cells=lambda a, b: a is None),
+    Rule("End of a collection", _ACCEPTED, statement=_FROM_END_OF_COLLECT,
+         neo4j="^(LIMIT|SKIP): Invalid"),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",
@@ -224,8 +230,8 @@ RULES = [
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from Neo4j",
          holds=lambda difference: difference.follows_write),
     Rule("Notifications", _NOTIFICATION, detail=r"^Unknown\w+ only from GraphDB",
-         statement=r"true\)* OR |false\)* AND | OR true| AND false"),
-    Rule("Query type", (Aspect.QUERY_TYPE,), detail="^r, r?w$", statement="false"),
+         statement=r"true\)* OR |false\)* AND | OR true| AND false|WHERE false\)"),
+    Rule("Query type", (Aspect.QUERY_TYPE,), detail="^r, r?w$", statement="false|NOT true"),
 ]
 
 

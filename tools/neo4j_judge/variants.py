@@ -16,6 +16,15 @@ def with_reversed_rows(statement: Term) -> Term:
     return statement.mapped(flip)
 
 
+def with_shuffled_ties(statement: Term, attempt: int) -> Term:
+    """A sort by `id` leaves an order open if earlier writes have repeated or omitted an id."""
+    def shuffle(term: Term) -> Term:
+        if term.kind != "direction":
+            return term
+        return join(term.text + ", rand() + ", Term((), parameter=(attempt,)))
+    return statement.mapped(shuffle)
+
+
 def has_several_set_items(statement: Term) -> bool:
     return any(sum(child.kind == "setItem" for child in term.children) > 1
                for term in statement.walk())
