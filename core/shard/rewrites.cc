@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/lookup_map.h"
 #include "core/base/mutant.h"
@@ -61,6 +62,9 @@ absl::StatusOr<bool> JournalRewrites(storage::NodeReader stored, ShardId shard, 
   GRAPHDB_ASSIGN_OR_RETURN(const std::vector<size_t> found, FindRewrites(stored, *writes));
   if (found.empty()) return false;
   GRAPHDB_COVER("shard.rewrites_journaled");
+  GRAPHDB_CHECK_SIM(FeaturesOf(*state).bulk_writes) << "an older replica would store the versions";
+  GRAPHDB_CHECK_SIM(state->indexes().journal_from() != 0) << "no commit would see the rewrites";
+  GRAPHDB_CHECK_SIM(!HasStream(*state)) << "a migration compares versions";
   const std::string journal_key = JournalKey(shard, ts, (*writes)[found.front()].key);
   v1::JournalRecord record;
   for (const size_t i : found) {

@@ -1,6 +1,6 @@
 // Statements read an image in transactions on LocalShards, and then a rival commits one change. A
 // transaction whose statement would now give another result on the shards must not commit (rule
-// R3).
+// R3). Each statement must also keep its result when much of what it has not visited changes.
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -18,6 +18,7 @@
 #include "core/txn/client/distributed_transaction.h"
 #include "sim/workload/trials/local_shards.h"
 #include "sim/workload/trials/trials.h"
+#include "sim/workload/trials/unvisited_changes.h"
 
 namespace graphdb::sim {
 namespace {
@@ -36,7 +37,17 @@ constexpr const char* kVisitingReads[] = {
     "MATCH (b) WHERE id(b) = $q AND b <> a RETURN length(shortestPath((a)-[:R*]->(b)))",
     "MATCH (b) WHERE id(b) = $q AND b <> a RETURN length(shortestPath((a)-[*]-(b)))",
     "MATCH (b) WHERE id(b) = $q AND b <> a RETURN length(shortestPath((a)<-[*..2]-(b)))",
+    "MATCH (b) WHERE id(b) = $q AND b <> a MATCH p = shortestPath((a)<-[*]-(b)) RETURN "
+    "[r IN relationships(p) | r.w < 2]",
+    "MATCH (b) WHERE id(b) = $q AND b <> a MATCH p = allShortestPaths((a)-[*]-(b)) RETURN count(*)",
+    "MATCH (b) WHERE id(b) = $q AND b <> a MATCH p = shortestPath((a)-[*]-(b)) WHERE "
+    "all(r IN relationships(p) WHERE r.w = 1) RETURN length(p)",
     "MATCH (a)-[:R*..3]-(b) RETURN count(DISTINCT b)",
+    "MATCH (a)--(b) MATCH (b)-[:R*..4]-(c) RETURN DISTINCT id(b), id(c)",
+    "MATCH (a)-[:R]-(b)-[:R*..2]-(c) RETURN DISTINCT id(c)",
+    "MATCH (a)--(b) WITH DISTINCT b MATCH (c) WHERE id(c) = $q MATCH (c)-[:S]->(b) RETURN id(b)",
+    "MATCH (a)-[:R]-(b) WHERE NOT (a)-[:S]->(b) RETURN id(b)",
+    "MATCH (a)--(b) WITH DISTINCT b MATCH (b)<-[r]-() RETURN sum(r.w)",
     "MATCH (b) WHERE id(b) = $q MATCH (a)-[:R|S]->(b) RETURN count(*)",
     "MATCH p = SHORTEST 1 (a)(()-[:R]->()){2,}(b) RETURN id(b), length(p)",
     "MATCH (a)-[:R]->(:A) RETURN count(*)",
@@ -78,12 +89,10 @@ class TurnTakingHost final : public cypher::ExecutionHost {
   }
 };
 
-absl::StatusOr<image::ImageRef> WithWritesOf(image::ImageRef image,
-                                             const txn::GraphTransaction& transaction) {
-  const auto pages = cluster::read_cache::OwnWritesOf(transaction, SIZE_MAX);
-  if (!pages.has_value()) return absl::InternalError("the writes cannot be listed");
+absl::StatusOr<image::ImageRef> WithChanges(image::ImageRef image,
+                                            const cluster::read_cache::Pages& pages) {
   image::ImageEditor editor(std::move(image), {SIZE_MAX}, /*may_repeat=*/true);
-  for (const v1::ImagePage& page : *pages) {
+  for (const v1::ImagePage& page : pages) {
     GRAPHDB_RETURN_IF_ERROR(editor.PutNodes(page.nodes()));
     GRAPHDB_RETURN_IF_ERROR(editor.PutRelationships(page.relationships()));
   }
@@ -123,6 +132,7 @@ class VisitTrial {
     for (int round = 0; round < kRounds && status.ok() && report_.ok(); ++round) {
       status = co_await PlayRound();
     }
+    if (status.ok() && report_.ok()) status = co_await DeleteNode();
     report_.Expect(status.ok(), status.message());
   }
 
@@ -152,12 +162,15 @@ class VisitTrial {
       report_.BeginCase(read.text);
       Reader reader{&read, DrawParameters(), nullptr, ""};
       GRAPHDB_CO_ASSIGN_OR_RETURN(reader.transaction, co_await shards_.manager().Begin());
-      cypher::Visits visits(/*most=*/1000, /*drops_repeats=*/rng_.Chance(1, 2));
-      GRAPHDB_CO_ASSIGN_OR_RETURN(reader.rows, co_await RowsOf(read.on_image, reader.parameters,
-                                                               *reader.transaction, &visits));
+      const size_t most = rng_.Chance(1, 4) ? rng_.Below(8) : 1000;
+      cypher::Visits visits(most, /*drops_repeats=*/rng_.Chance(1, 2));
+      GRAPHDB_CO_ASSIGN_OR_RETURN(
+          reader.rows,
+          co_await RowsOf(read.on_image, reader.parameters, *reader.transaction, image_, &visits));
       if (!visits.complete()) continue;
-      GRAPHDB_CO_RETURN_IF_ERROR(
-          co_await reader.transaction->NoteVisited(std::move(visits).Take()));
+      txn::Visited visited = std::move(visits).Take();
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await ChangeUnvisited(reader, visited));
+      GRAPHDB_CO_RETURN_IF_ERROR(co_await reader.transaction->NoteVisited(std::move(visited)));
       readers.push_back(std::move(reader));
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Transaction rival, co_await shards_.manager().Begin());
@@ -170,6 +183,32 @@ class VisitTrial {
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Commit(*rival));
     for (Reader& reader : readers) GRAPHDB_CO_RETURN_IF_ERROR(co_await Judge(reader, change));
+    co_return absl::OkStatus();
+  }
+
+  Task<absl::Status> ChangeUnvisited(const Reader& reader, const txn::Visited& visited) {
+    const cluster::read_cache::Pages changes(
+        1, DrawUnvisitedChanges(*image_, static_cast<uint64_t>(nodes_), visited, rng_));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const image::ImageRef changed, WithChanges(image_, changes));
+    const Transaction unused = shards_.ReaderAt(reader.transaction->start_ts());
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        const std::string rows,
+        co_await RowsOf(reader.read->on_image, reader.parameters, *unused, changed));
+    report_.Expect(rows == reader.rows,
+                   absl::StrCat("with ", cypher::Datum::Map(reader.parameters).ToString(),
+                                " it gave ", reader.rows, ", but it gives ", rows,
+                                " after changes to what it has not visited"));
+    co_return absl::OkStatus();
+  }
+
+  // The relationships of such a node may remain until the commit, which no image can show.
+  Task<absl::Status> DeleteNode() {
+    report_.BeginCase("the deletion of a node");
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const Transaction deleter, co_await shards_.manager().Begin());
+    GRAPHDB_CO_RETURN_IF_ERROR((co_await deleter->DeleteNode(ElementId(1))).status());
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await AddNode(*deleter));
+    report_.Expect(!cluster::read_cache::OwnWritesOf(*deleter, SIZE_MAX).has_value(),
+                   "its transaction would get an image");
     co_return absl::OkStatus();
   }
 
@@ -205,15 +244,15 @@ class VisitTrial {
     return cypher::Prepare(text, options);
   }
 
-  // With `visits`, it reads the image.
   txn::AsyncOr<std::string> RowsOf(PlanRef plan, cypher::DatumMap parameters,
                                    txn::GraphTransaction& transaction,
+                                   image::ImageRef image = nullptr,
                                    cypher::Visits* visits = nullptr) {
     cypher::ExecuteOptions options;
     options.limits = limits_;
     options.host = &host_;
     options.visits = visits;
-    if (visits != nullptr) options.image = image_;
+    options.image = std::move(image);
     cypher::CollectRows sink;
     const absl::StatusOr<cypher::QuerySummary> summary = co_await cypher::Execute(
         std::move(plan), std::move(parameters), transaction, sink, std::move(options));
@@ -241,7 +280,9 @@ class VisitTrial {
   }
 
   Task<absl::Status> Commit(txn::GraphTransaction& transaction) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(image_, WithWritesOf(image_, transaction));
+    const auto pages = cluster::read_cache::OwnWritesOf(transaction, SIZE_MAX);
+    if (!pages.has_value()) co_return absl::InternalError("the writes cannot be listed");
+    GRAPHDB_CO_ASSIGN_OR_RETURN(image_, WithChanges(image_, *pages));
     co_return (co_await transaction.Commit()).status();
   }
 
