@@ -26,7 +26,6 @@ namespace {
 using Transaction = std::unique_ptr<txn::DistributedTransaction>;
 using PlanRef = std::shared_ptr<const cypher::Plan>;
 
-constexpr int64_t kVisitedNodes = 5;
 constexpr char kFromNode[] = "MATCH (a) WHERE id(a) = $p ";
 
 constexpr const char* kVisitingReads[] = {
@@ -107,6 +106,7 @@ class VisitTrial {
   VisitTrial(Random& rng, TrialReport& report)
       : rng_(rng), report_(report), shards_(rng, DrawPageLimits(rng)) {
     if (rng.Chance(1, 2)) limits_.task_rows = 1;
+    if (rng.Chance(1, 2)) first_nodes_ = 10;  // for searches that have wide levels on both sides
   }
 
   void Run() { shards_.Run(Play(), report_); }
@@ -139,9 +139,8 @@ class VisitTrial {
   Task<absl::Status> Prepare() {
     report_.BeginCase("the first writes");
     GRAPHDB_CO_ASSIGN_OR_RETURN(const Transaction first, co_await shards_.manager().Begin());
-    for (int64_t i = 0; i < kVisitedNodes; ++i)
-      GRAPHDB_CO_RETURN_IF_ERROR(co_await AddNode(*first));
-    for (int64_t left = rng_.Between(6, 14); left > 0; --left) {
+    for (int64_t i = 0; i < first_nodes_; ++i) GRAPHDB_CO_RETURN_IF_ERROR(co_await AddNode(*first));
+    for (int64_t left = rng_.Between(first_nodes_ + 1, 2 * first_nodes_ + 4); left > 0; --left) {
       GRAPHDB_CO_RETURN_IF_ERROR(co_await Write(*first, kVisitedWrites[rng_.Chance(1, 4) ? 1 : 0]));
     }
     GRAPHDB_CO_RETURN_IF_ERROR(co_await Commit(*first));
@@ -230,8 +229,8 @@ class VisitTrial {
 
   cypher::DatumMap DrawParameters() {
     cypher::DatumMap parameters;
-    parameters["p"] = cypher::Datum::Integer(rng_.Between(1, kVisitedNodes));
-    parameters["q"] = cypher::Datum::Integer(rng_.Between(1, kVisitedNodes));
+    parameters["p"] = cypher::Datum::Integer(rng_.Between(1, first_nodes_));
+    parameters["q"] = cypher::Datum::Integer(rng_.Between(1, first_nodes_));
     parameters["new"] = cypher::Datum::Integer(nodes_ + 1);
     return parameters;
   }
@@ -293,6 +292,7 @@ class VisitTrial {
   TurnTakingHost host_;
   image::ImageRef image_ = std::make_shared<image::GraphImage>(/*block_bits=*/2);
   std::vector<Read> reads_;
+  int64_t first_nodes_ = 5;
   int64_t nodes_ = 0;
 };
 
