@@ -77,7 +77,7 @@ txn::AsyncOr<bool> ImagePathSearch::Deepen(Side& side, const Side& other) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context_.Work(1 + work / kImageEntriesPerRow));
   }
   if (met && GRAPHDB_MUTANT("rule-R3.visits-meeting")) co_return true;
-  for (size_t i = met ? side.next - 1 : begin; i < side.next; ++i) side.visits.Add(side.nodes[i]);
+  for (size_t i = begin; i < side.next; ++i) side.visits.Add(side.nodes[i]);
   co_return met;
 }
 

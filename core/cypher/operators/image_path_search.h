@@ -1,8 +1,8 @@
 // ImagePathSearch: one shortest path between two nodes of an image, by a breadth-first search from
 // both ends. It works on the numbers of the nodes, and looks up only the relationships of the path.
 //
-// It lists as visited (rule R3) the levels that it has completed, and the node at which the sides
-// meet. No shorter path can avoid those levels, so the rest of the last level does not matter.
+// It lists as visited (rule R3) only the nodes that it has expanded before the sides met. No
+// shorter path can avoid them, and they determine which of the shortest paths it finds.
 //
 // One thread at a time.
 #pragma once
