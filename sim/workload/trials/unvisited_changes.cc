@@ -55,7 +55,8 @@ v1::ImagePage DrawUnvisitedChanges(const image::GraphImage& image, uint64_t node
   }
   uint64_t next_id = kFirstAddedId;
   for (uint64_t start = 1; start <= nodes; ++start) {
-    for (image::TypeNumber type = 0; type < image.relationships.type_count(); ++type) {
+    for (size_t number = 0; number < image.relationships.type_count(); ++number) {
+      const auto type = static_cast<image::TypeNumber>(number);
       const image::Neighbors list =
           image.relationships.type(type).sides[image::kStart].Of(image.Find(ElementId(start)));
       for (size_t i = 0; i < list.size; ++i) {
