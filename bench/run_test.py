@@ -85,6 +85,11 @@ class RunTest(unittest.TestCase):
         self.use_drivers()
         self.assertIn("commits/s", self.bench([0], "--smoke", "contention/counter"))
 
+    def test_the_shop_runs_on_two_builds(self):
+        self.use_drivers()
+        self.assertRegex(self.bench([0], "--smoke", "loops/orders"),
+                         r"busiest thread \| [\d,.]+ [mµ]s \| [\d,.]+ [mµ]s")
+
     def test_rankings_may_differ_only_in_ties(self):
         ours = {"rows": [[1, 3.0], [2, 3.0], [3, 2.0], [4, 1.0]]}
         for agrees, rows in ((True, [[2, 3.0], [1, 3.000001], [3, 2.0], [9, 1.0]]),

@@ -42,8 +42,8 @@ export function forRounds(rounds, seconds = 0) {
   return round => round < rounds || performance.now() < end;
 }
 
-// The CPU time of a process and its descendants.
-function nanosecondsOf(pid) {
+// Adds the CPU time of each thread of a process and of its descendants to `clocks`.
+function readThreadClocks(pid, clocks) {
   const unlessEnded = (read, path) => {
     try {
       return read(path, 'utf8');
@@ -52,16 +52,20 @@ function nanosecondsOf(pid) {
       return '';
     }
   };
-  let sum = 0;
   for (const thread of unlessEnded(readdirSync, `/proc/${pid}/task`)) {
-    sum += parseInt(unlessEnded(readFileSync, `/proc/${pid}/task/${thread}/schedstat`) || '0');
+    const text = unlessEnded(readFileSync, `/proc/${pid}/task/${thread}/schedstat`);
+    clocks.set(thread, parseInt(text || '0') / 1e6);
   }
   const children = unlessEnded(readFileSync, `/proc/${pid}/task/${pid}/children`);
-  for (const child of children.match(/\d+/g) ?? []) sum += nanosecondsOf(child);
-  return sum;
+  for (const child of children.match(/\d+/g) ?? []) readThreadClocks(child, clocks);
+  return clocks;
 }
 
-export const cpuMsOf = pids => pids.reduce((sum, pid) => sum + nanosecondsOf(pid), 0) / 1e6;
+// Milliseconds of CPU time by thread.
+export const threadClocksOf = pids =>
+  pids.reduce((clocks, pid) => readThreadClocks(pid, clocks), new Map());
+
+export const cpuMsOf = pids => [...threadClocksOf(pids).values()].reduce((a, b) => a + b, 0);
 
 // A database that speaks Bolt, with one driver for each node.
 export class Cluster {

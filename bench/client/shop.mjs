@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DRIVER_RETRY as RETRY } from './bolt.mjs';
-import { cpuMsOf, forRounds, isTransient, load, rowsOf, takeTurns, timed, times } from './common.mjs';
+import { Connection, DRIVER_RETRY as RETRY, statement as encoded } from './bolt.mjs';
+import {
+  forRounds, isTransient, load, rowsOf, takeTurns, threadClocksOf, timed, times,
+} from './common.mjs';
 
 const SERIALIZATION_FAILURE = '40001';
 const DEADLOCK = '40P01';
@@ -15,18 +17,27 @@ const PAUSE_MS = 300;  // in which the last transactions of a turn end
 // A database has `transact(client, work)`, which calls `work(run)` once for each attempt.
 // `run(statement, parameters)` returns the rows as arrays.
 class Graph {
-  constructor(cluster) {
+  constructor(cluster, addresses) {
     this.cluster = cluster;
     this.pids = cluster.pids;
+    this.pools = addresses.map(address => ({ address, idle: [] }));
   }
 
   once({ cypher }, parameters) {
     return this.cluster.inSession(0, session => rowsOf(session, cypher, parameters));
   }
 
-  transact(client, work) {
-    return this.cluster.inSession(client, session => session.executeWrite(transaction =>
-      work(({ cypher }, parameters) => rowsOf(transaction, cypher, parameters))));
+  // The official driver would need more CPU time than the servers.
+  async transact(client, work) {
+    const { address, idle } = this.pools[client % this.pools.length];
+    const connection = idle.pop() ?? await Connection.open(address);
+    const run = async ({ cypher }, parameters) =>
+      (await connection.run(encoded(cypher, parameters))).rows;
+    try {
+      return await connection.transact('write', () => work(run));
+    } finally {
+      if (connection.isOpen) idle.push(connection);
+    }
   }
 
   isConflict(error) { return isTransient(error); }
@@ -167,12 +178,15 @@ class Shop {
 
   async turn(clients, seconds) {
     const turn = { over: false, attempts: 0, commits: 0, failed: 0, latencies: [] };
-    const cpuBefore = cpuMsOf(this.database.pids);
+    const before = threadClocksOf(this.database.pids);
     const [ms] = await timed(() => {
       this.clients.push(...times(clients, client => this.serve(client, turn)));
       return sleep(seconds * 1000);
     });
-    Object.assign(turn, { over: true, ms, cpu_ms: cpuMsOf(this.database.pids) - cpuBefore });
+    const used = [...threadClocksOf(this.database.pids)]
+      .map(([thread, clock]) => clock - (before.get(thread) ?? 0));
+    Object.assign(turn, { over: true, ms, cpu_ms: used.reduce((a, b) => a + b, 0),
+                          busiest_ms: Math.max(...used) });
     await sleep(PAUSE_MS);
     return turn;
   }
@@ -187,10 +201,12 @@ class Shop {
   }
 }
 
-export async function shop(job, [cluster]) {
+// Returns the results of the clusters, and then those of PostgreSQL if the job names it.
+export async function shop(job, clusters) {
   const model = JSON.parse(readFileSync(job.model, 'utf8'));
-  const shops = [new Graph(cluster), new Postgres(job.postgres, job.clients)]
-    .map(database => new Shop(database, model));
+  const databases = clusters.map((one, place) => new Graph(one, job.clusters[place].addresses));
+  if (job.postgres) databases.push(new Postgres(job.postgres, job.clients));
+  const shops = databases.map(database => new Shop(database, model));
   for (const one of shops) await one.setUp(job.archives);
   for (const one of shops) await one.turn(job.clients, WARM_UP_SECONDS);
   const turns = await takeTurns(shops, forRounds(job.rounds), one => one.turn(job.clients, job.seconds));

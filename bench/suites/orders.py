@@ -1,70 +1,18 @@
-"""Ordinary application code: a shop against PostgreSQL, and common patterns as ratios."""
+"""Common patterns of application code, as ratios."""
 
-import dataclasses
-import json
-import random
 from functools import partial
 from pathlib import Path
-from typing import Any
 
-from bench import peers
 from bench.calls import Form, run_forms
 from bench.context import Bench, Figures, Suite
 from bench.database import Database
-from bench.figures import Bar, amount, compare, paired, quantile
-from bench.processes import Failure, launcher
+from bench.figures import Bar, amount, paired
+from bench.processes import launcher
 from bench.suites.writes import idle_share, update_beside_writes
-from prod.testing.shop import model
 
-_POSTGRES_SETTINGS = {
-    "fsync": "on", "synchronous_commit": "on", "shared_buffers": "512MB", "max_wal_size": "4GB",
-    # A sequential scan would take a predicate lock on its whole table.
-    "enable_seqscan": "off", "jit": "off", "max_pred_locks_per_page": "64"}
 _INCREMENT = "MATCH (c:Counter {id: $id}) SET c.n = c.n + 1"
 _THREE = ["MATCH (c:Counter {id: $id}) RETURN c.n", _INCREMENT, "CREATE (:Entry {counter: $id})"]
 _DETOUR = 5  # columns between the middle of the grid and the gap in each of its two walls
-
-
-def _check_shop(system: str, result: Any) -> None:
-    placements, payments = ([model.Effect(**each, acknowledged=True) for each in
-                             result["ledger"][name]] for name in ("placements", "payments"))
-    ledger = model.Ledger(placements, payments, present=set(), settled=set())
-    if anomalies := list(model.check(result["tables"], ledger)):
-        raise Failure("\n".join([f"the shop on {system} has {len(anomalies)} anomalies:",
-                                 *anomalies[:10]]))
-    if not any(turn["latencies"] for turn in result["turns"]):
-        raise Failure(f"{system} has completed no order")
-
-
-def shop(nodes: int, where: str, bar: Bar, bench: Bench) -> Figures:
-    chance = random.Random(bench.options.seed)
-    with (peers.postgres(bench, _POSTGRES_SETTINGS, standbys=nodes - 1) as postgres,
-          bench.graphdb(nodes) as database):
-        file = database.folder / "shop.json"
-        file.write_text(json.dumps(
-            {"setup": model.SETUP, "archive": model.ARCHIVE, "steps": model.STEPS,
-             "tables": model.TABLES, "baskets": [model.draw_basket(chance) for _ in range(20_000)]},
-            default=dataclasses.asdict))
-        # Without past orders, PostgreSQL's locks on the pages of their index cause false conflicts.
-        results = bench.client("shop", database, needs=["pg"], model=file, clients=32,
-                               postgres=dataclasses.asdict(postgres), rounds=bench.rounds(3),
-                               archives=[bench.count(5000)] * 4, seconds=5)
-    rates, costs = [], []
-    for system, result in zip(("GraphDB", "PostgreSQL"), results):
-        _check_shop(system, result)
-        turns = result["turns"]
-        total = {name: sum(turn[name] for turn in turns)
-                 for name in ("attempts", "commits", "failed", "cpu_ms")}
-        latencies = [ms for turn in turns for ms in turn["latencies"]]
-        rates.append([1000 * len(turn["latencies"]) / turn["ms"] for turn in turns])
-        costs.append(total["cpu_ms"] / len(latencies))
-        for title, value, unit in (
-                ("p50", quantile(latencies, 0.5), "ms"), ("p99", quantile(latencies, 0.99), "ms"),
-                ("failed attempts", 100 - 100 * total["commits"] / total["attempts"], "%"),
-                ("failed orders", total["failed"], "")):
-            yield amount(f"{system}, {where}: {title}", value, unit).detail()
-    yield paired(f"Orders against PostgreSQL, {where}", rates[0], rates[1], "/s", bar)
-    yield compare(f"CPU per order against PostgreSQL, {where}", costs[0], costs[1], "ms")
 
 
 def _create_counters(database: Database) -> None:
@@ -151,6 +99,4 @@ ORDERS = Suite(
     " of the ratios within each round, and for the update the ratio of the medians.",
     {"contended": contended,
      "update": partial(update_beside_writes, 5000, "managed", 400, Bar(3, 1.5)),
-     "uncontended": uncontended, "shortest": shortest,
-     "shop1": partial(shop, 1, "one node", Bar()),
-     "shop3": partial(shop, 3, "three nodes", Bar(0.7, 1.5, at_least=True))})
+     "uncontended": uncontended, "shortest": shortest})

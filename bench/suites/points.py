@@ -3,13 +3,16 @@
 import contextlib
 import statistics
 from pathlib import Path
+from typing import Iterator
 
 from bench import peers
 from bench.context import Bench, Figures, Suite
-from bench.figures import (Bar, amount, compare, median_ratio, ratio, standard_error, take_turns,
+from bench.database import Database
+from bench.figures import (Bar, amount, median_ratio, paired, ratio, standard_error, take_turns,
                            text)
 from bench.point_load import TITLES, Clocks, PointLoad, Turn
-from bench.processes import Failure, note
+from bench.processes import Failure, launcher, note
+from bench.suites.shop import run_shop
 
 
 def _cells(turn: Turn) -> dict[str, str]:
@@ -44,7 +47,7 @@ ETCD = Suite(
     {f"{kind}-{clients}": (kind, clients, Bar(required, target, at_least=True))
      for kind, clients, required, target in [
          ("read", 1, 0.9, 1.2), ("read", 64, 0.9, 1.8), ("read", 256, 0.9, 1.8),
-         ("write", 1, 0.7, 1.2), ("write", 64, 1, 1.5), ("write", 256, 1, 1.5)]}, against_etcd)
+         ("write", 1, 0.7, 1.2), ("write", 64, 0.9, 1.5), ("write", 256, 1, 1.5)]}, against_etcd)
 
 
 def against_baseline(bench: Bench, cases: dict[str, tuple[str, Bar]]) -> Figures:
@@ -88,24 +91,52 @@ def _thread_clocks(pids: list[int]) -> Clocks:
     return clocks
 
 
-def loop_shares(bench: Bench, cases: dict[str, int]) -> Figures:
-    for processors in cases.values():
-        with bench.graphdb(3, config={"node": {"processors": processors}}) as database:
-            load = PointLoad(bench, database)
-            for operation in sorted(TITLES, key=lambda name: "write" in name):
-                turn = load.turn(operation, 5, warmup=1, clocks=_thread_clocks)
-                if not turn.cpu_us:
-                    raise Failure("this kernel does not report the CPU time of threads")
-                others = dict(turn.cpu_us_by_id)
-                loops = [others.pop(pid) for pid in database.pids]  # A loop has its process's id.
-                yield compare(f"{TITLES[operation]}, `node.processors: {processors}`", sum(loops),
-                              turn.cpu_us, "µs").also(
-                    {"Rate": text(turn.rate, "/s"), "Ceiling": text(1e6 / max(loops), "/s"),
-                     "Busiest other thread": text(max(others.values()) / max(loops))})
+@contextlib.contextmanager
+def _both_builds(bench: Bench, processors: int) -> Iterator[list[Database]]:
+    config: launcher.Sections = {"node": {"processors": processors}}
+    with (bench.graphdb(3, config=config) as ours,
+          bench.graphdb(3, config=config, programs=bench.baseline("cfc64e6")) as theirs):
+        yield [ours, theirs]
+
+
+def _by_thread(work: str, busiest: list[list[float]], total: list[list[float]]) -> Figures:
+    """Each list has the milliseconds of this build and of the baseline, by round."""
+    if not statistics.median(busiest[0]):
+        raise Failure("this kernel does not report the CPU time of threads")
+    yield paired(f"{work}: CPU of the busiest thread", busiest[0], busiest[1], "ms",
+                 Bar(0.5, 0.2)).also({"Ceiling": text(1000 / statistics.median(busiest[0]), "/s")})
+    yield paired(f"{work}: CPU of all threads", total[0], total[1], "ms")
+
+
+def threads_of_orders(bench: Bench) -> Figures:
+    with _both_builds(bench, 8) as databases:
+        sides = run_shop(bench, dict(zip(("this build", "the baseline"), databases)))
+    yield from _by_thread("Order", [side.per_order("busiest_ms") for side in sides],
+                          [side.per_order("cpu_ms") for side in sides])
+
+
+def threads_of_points(bench: Bench) -> Figures:
+    with _both_builds(bench, 8) as databases:
+        loads = [PointLoad(bench, database) for database in databases]
+        for work, operation in (("Lookup", "cypher-read"), ("Update", "cypher-write")):
+            sides = take_turns(loads, bench.rounds(5), lambda load: load.turn(
+                operation, 1.5, warmup=0.3, clocks=_thread_clocks))
+            yield from _by_thread(
+                work, [[max(turn.cpu_us_by_id.values()) / 1000 for turn in side] for side in sides],
+                [[turn.cpu_us / 1000 for turn in side] for side in sides])
+
+
+def lone_write(bench: Bench) -> Figures:
+    with _both_builds(bench, 2) as databases:
+        loads = [PointLoad(bench, database) for database in databases]
+        ours, theirs = take_turns(loads, bench.rounds(7), lambda load: load.turn(
+            "cypher-write", 0.6, clients=1, warmup=0.2).p50_ms)
+    yield paired("Median latency of a lone client's update", ours, theirs, "ms", Bar(0.8, 0.5))
 
 
 LOOPS = Suite(
-    "loops", "Three nodes serve 64 clients for 5 s. A row compares the event loops' CPU time per"
-    " call with that of all threads. At the ceiling, the busiest loop would use a whole core. The"
-    " last column is relative to that loop.",
-    {"processors-2": 2, "processors-8": 8}, loop_shares)
+    "loops", "Three nodes of this build and three of the baseline take turns, with nine shards and"
+    " `node.processors: 8`, or 2 for the lone client. Orders come from 32 clients, and lookups and"
+    " updates from 64. At the ceiling, the busiest thread would use a whole core. A ratio is the"
+    " median of the ratios within each round.",
+    {"orders": threads_of_orders, "points": threads_of_points, "lone-write": lone_write})

@@ -1,6 +1,6 @@
 """A shop: its catalogue, its statements in Cypher and SQL, and its invariants.
 
-`bench/run orders` and the black-box campaign run it. It has two transactions:
+`bench/run shop` and the black-box campaign run it. It has two transactions:
 
     place   open, then take for each item, then close     An item that is sold out is left out.
     pay     claim, then record
