@@ -67,10 +67,14 @@ Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const Context& context, v1::Me
   }
   const CellEdit<v1::FeedState> renew = [&context](const v1::MetaStateView& now,
                                                    v1::FeedState* state) {
-    if (TimeToFeedRenewal(context, now) < Duration()) state->set_used_ms(now.past().clock_ms());
+    if (!IsEnding(*state) && TimeToFeedRenewal(context, now) < Duration()) {
+      state->set_used_ms(now.past().clock_ms());
+    }
     return absl::OkStatus();
   };
-  co_return co_await UpdateCell<v1::FeedState>(context, std::move(meta), renew);
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta, co_await UpdateCell<v1::FeedState>(context, meta, renew));
+  if (!IsEnding(meta.feed())) co_return meta;
+  co_return co_await DropFeedHold(context, std::move(meta));
 }
 
 }  // namespace graphdb::cluster::control

@@ -31,11 +31,18 @@ Task<absl::StatusOr<v1::MetaStateView>> RecordFeedHold(const Context& context,
 // Releases the hold of `meta`, and then removes its record.
 Task<absl::StatusOr<v1::MetaStateView>> DropFeedHold(const Context& context,
                                                      v1::MetaStateView meta);
+// FeedState.used_ms of a hold that has been found unused and is about to be dropped. A renewal
+// cannot save it then. To release cfc64e6 and earlier ones, it means long ago.
+inline constexpr uint64_t kFeedEnding = UINT64_MAX;
+inline bool IsEnding(const v1::FeedState& feed) {
+  return feed.has_hold() && feed.used_ms() == kFeedEnding;
+}
 // For how long the use of the feed that `meta` records still counts as recent. It is negative if a
 // renewal is due.
 Duration TimeToFeedRenewal(const Context& context, const v1::MetaStateView& meta);
 // Keeps the hold from being dropped as unused, and changes the meta state only if a renewal is due.
 // `meta` must come from the leader, because the clock of a stalled replica stands still.
+// It drops a hold that is ending instead.
 Task<absl::StatusOr<v1::MetaStateView>> RenewFeed(const Context& context, v1::MetaStateView meta);
 
 }  // namespace graphdb::cluster::control

@@ -88,22 +88,42 @@ Timestamp Resample(const v1::PastState& past, uint64_t retention_ms, const contr
   return std::min(through, log.at);
 }
 
+bool IsUnused(const Context& context, const v1::MetaStateView& meta) {
+  const uint64_t retention_ms = RetentionMs(context);
+  return control::IsEnding(meta.feed()) ||
+         meta.past().clock_ms() > meta.feed().used_ms() + kClockLagMs + retention_ms +
+                                      2 * retention_ms / control::kFeedRenewalsPerRetention;
+}
+
+// A client may have renewed the feed since `meta` was read, and have been given a cursor. The mark
+// and the renewal change the same record, so only the first of them succeeds.
+Task<absl::Status> DropIfStillUnused(const Context& context, v1::MetaStateView meta) {
+  const Edit mark = [&context](const v1::MetaStateView& now, v1::FeedState* state) {
+    if (state->has_hold() && (IsUnused(context, now) || GRAPHDB_MUTANT("rule-B6.renewal-wins"))) {
+      state->set_used_ms(control::kFeedEnding);
+    }
+    return absl::OkStatus();
+  };
+  GRAPHDB_CO_ASSIGN_OR_RETURN(meta,
+                              co_await control::UpdateCell<v1::FeedState>(context, meta, mark));
+  if (!control::IsEnding(meta.feed())) co_return absl::OkStatus();
+  GRAPHDB_COVER("feed.hold_dropped");
+  co_return (co_await control::DropFeedHold(context, std::move(meta))).status();
+}
+
 Task<absl::Status> RunRound(const Context& context) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::MetaStateView meta, co_await context.MetaState());
   if (!meta.feed().has_hold()) co_return absl::OkStatus();
-  const uint64_t retention_ms = RetentionMs(context);
-  const uint64_t unused_from_ms = meta.feed().used_ms() + kClockLagMs + retention_ms +
-                                  2 * retention_ms / control::kFeedRenewalsPerRetention;
   control::ControlReplies shards;
   absl::StatusOr<control::ClosedLog> log = co_await Close(context, meta, &shards);
   if (auto followed = FollowedLog(shards, meta.feed().hold().id())) log = *std::move(followed);
-  if (absl::IsDataLoss(log.status()) || meta.past().clock_ms() > unused_from_ms) {
-    GRAPHDB_COVER("feed.hold_dropped");
+  if (absl::IsDataLoss(log.status())) {
     co_return (co_await control::DropFeedHold(context, meta)).status();
   }
+  if (IsUnused(context, meta)) co_return co_await DropIfStillUnused(context, meta);
   GRAPHDB_CO_RETURN_IF_ERROR(log.status());
   v1::FeedState next = meta.feed();
-  const Timestamp through = Resample(meta.past(), retention_ms, *log, &next);
+  const Timestamp through = Resample(meta.past(), RetentionMs(context), *log, &next);
   GRAPHDB_CO_RETURN_IF_ERROR(co_await control::AdvanceHold(context, next.hold(), *log, through));
   const Edit store = [&next](const v1::MetaStateView&, v1::FeedState* state) {
     if (state->revision() == next.revision()) *state = next;

@@ -133,7 +133,7 @@ SideResult ContinueFeed(const control::Context& context, FeedFacts* facts, v1::F
     GRAPHDB_CO_RETURN_IF_ERROR(co_await RenameFeed(context, facts->meta, follow.primary()));
   } else {
     GRAPHDB_CO_ASSIGN_OR_RETURN(facts->meta, co_await control::RenewFeed(context, facts->meta));
-    co_return reply;
+    if (facts->meta.feed().has_hold()) co_return reply;
   }
   co_return co_await ReadFeed(context);
 }
