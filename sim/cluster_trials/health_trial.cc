@@ -38,6 +38,7 @@ struct Group {
   std::optional<uint32_t> leader;
   bool settled = true;
   NodeNumbers running, caught_up, current, damaged;
+  NodeNumbers outdated;  // voters with an older config than their leader
   Health::State state = Health::WHOLE;
 };
 
@@ -173,13 +174,15 @@ class HealthTrial final : public ClusterTrial {
         group->caught_up.insert(node);
       }
       if (!TellsLogs(node) || node == group->leader || !group->Votes(node) || Mishap()) continue;
-      v1::ReplicaLog* const log = AddLog(node, *group, !by_report && (!is_known || OneIn(2)));
+      v1::ReplicaLog* const log =
+          AddLog(node, *group, !by_report && (!is_known || !OneIn(leader != nullptr ? 8 : 2)));
       is_known = !by_report;
       if (leader != nullptr && Mishap()) {
         log->set_term(6);  // a deposed leader, whose last config never committed
         if (log->config_epoch() != kEpoch) log->set_config_epoch(kEpoch + 1);
         Claim(node, group->id);
       }
+      if (leader != nullptr && log->config_epoch() < kEpoch) group->outdated.insert(node);
       if (DrawProgress(node, *group, log, leader)) group->caught_up.insert(node);
     }
     if (is_known) return;
@@ -237,7 +240,8 @@ class HealthTrial final : public ClusterTrial {
     group->caught_up =
         Those(group->running, [&](uint32_t n) { return group->caught_up.contains(n); });
     group->current = Those(group->caught_up, [&](uint32_t node) {
-      return !group->damaged.contains(node) && !reports_[node].status->has_fitness();
+      return !group->damaged.contains(node) && !group->outdated.contains(node) &&
+             !reports_[node].status->has_fitness();
     });
     if (group->current.size() < std::max(group->voters.size(), group->target.size())) {
       group->state = Health::SHORT;

@@ -191,7 +191,14 @@ class GroupCensus {
     if (!IsCaughtUp(node)) return;
     caught_up_.insert(node);
     const bool unfit = nodes_[node].IsUnfit() && !GRAPHDB_MUTANT("rule-H4.unfit-is-not-current");
-    if (!IsDamaged(node) && !unfit) current_.insert(node);
+    if (!IsDamaged(node) && !unfit && !HasOlderConfig(node)) current_.insert(node);
+  }
+
+  // Until a voter learns that a config is committed, it needs a majority of the previous one.
+  bool HasOlderConfig(uint32_t node) const {
+    if (!leader_.has_value() || !logs_.contains(*leader_) || !logs_.contains(node)) return false;
+    return logs_.at(node)->config_epoch() < logs_.at(*leader_)->config_epoch() &&
+           !GRAPHDB_MUTANT("rule-H1.has-the-config");
   }
 
   bool IsCaughtUp(uint32_t node) const {

@@ -120,6 +120,13 @@ TEST_F(HealthTest, AVoterCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(MayStop(), "n2n4n5");
 }
 
+TEST_F(HealthTest, AVoterThatHasNotAppliedTheLeadersConfigIsNotReliedOn) {
+  ShardOn(0)->set_config_epoch(9000);
+  ShardOn(1)->set_config_epoch(9000);
+  EXPECT_THAT(Health().groups(1).behind(), ElementsAre("n3"));
+  EXPECT_EQ(MayStop(), "n3n4n5");
+}
+
 TEST_F(HealthTest, ADamagedReplicaVotesButIsNotReliedOn) {
   nodes_[2].damage.add_groups(0);
   EXPECT_THAT(Health().groups(1).current(), ElementsAre("n1", "n2"));
