@@ -37,7 +37,16 @@ enum class NaiveType : uint8_t {
 
 struct NaiveContext {
   const NaiveGraph* graph = nullptr;
-  bool failed = false;  // a number needed more than 64 bits
+  // A number needed more than 64 bits, or the order of rows is not determined.
+  bool failed = false;
+  // Bytes and a list have formed one group. Either may stand for it, and they sort differently.
+  bool mixed_group = false;
+
+  bool Joins(const NaiveValue& a, const NaiveValue& b) {
+    if (!NaiveSameGroup(a, b)) return false;
+    mixed_group = mixed_group || NaiveOrder(a, b) != 0;
+    return true;
+  }
 };
 
 inline constexpr size_t kNaiveArgsMax = 4;

@@ -74,7 +74,7 @@ NaiveValue AggregatedAlone(const NaiveItem& item, const std::vector<NaiveRow>& r
   for (const NaiveRow& row : rows) {
     NaiveValue value = Evaluate(item.of, row, context);
     const bool again = item.distinct && std::any_of(values.begin(), values.end(), [&](auto& other) {
-                         return NaiveSameGroup(other, value);
+                         return context.Joins(other, value);
                        });
     if (!value.is_null() && !again) values.push_back(std::move(value));
   }
@@ -88,6 +88,7 @@ NaiveValue AggregatedAlone(const NaiveItem& item, const std::vector<NaiveRow>& r
     case Aggregate::kMin:
     case Aggregate::kMax: {
       if (values.empty()) return NaiveValue();
+      context.failed = context.failed || context.mixed_group;
       const auto [least, most] = std::minmax_element(values.begin(), values.end(), Less());
       return item.aggregate == Aggregate::kMin ? *least : *most;
     }
@@ -111,9 +112,9 @@ NaiveValue Aggregated(const NaiveItem& item, const std::vector<NaiveRow>& rows,
   return key.is_null() ? key : NaiveValue::Of(*value.As<int64_t>() + *key.As<int64_t>());
 }
 
-bool SameKeys(const NaiveRow& a, const NaiveRow& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& x, const auto& y) {
-    return NaiveSameGroup(x.second, y.second);
+bool SameKeys(const NaiveRow& a, const NaiveRow& b, NaiveContext& context) {
+  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [&](const auto& x, const auto& y) {
+    return context.Joins(x.second, y.second);
   });
 }
 
@@ -141,7 +142,7 @@ std::vector<Projected> Columns(const NaiveClause& clause, const std::vector<Naiv
     const bool may_join = groups || clause.distinct;
     const auto known =
         std::find_if(may_join ? made.begin() : made.end(), made.end(),
-                     [&](const Projected& other) { return SameKeys(other.columns, key); });
+                     [&](const Projected& other) { return SameKeys(other.columns, key, context); });
     const bool joins = known != made.end();
     if (!joins) made.push_back({std::move(key), {}});
     (joins ? *known : made.back()).of.push_back(row);
@@ -165,6 +166,7 @@ std::vector<Projected> Columns(const NaiveClause& clause, const std::vector<Naiv
 std::vector<NaiveRow> Project(const NaiveClause& clause, const std::vector<NaiveRow>& rows,
                               NaiveContext& context) {
   std::vector<Projected> made = Columns(clause, rows, context);
+  if (context.mixed_group && !clause.order.empty()) context.failed = true;
   std::vector<std::pair<NaiveList, NaiveRow>> sorted;
   for (Projected& row : made) {
     // ORDER BY and WHERE see what was before as well, where no row was joined with others.

@@ -180,8 +180,8 @@ namespace {
 
 using Kind = NaiveClause::Kind;
 
-void MakeDistinct(std::vector<NaiveRow>* rows) {
-  const auto same = [](const auto& a, const auto& b) { return NaiveSameGroup(a.second, b.second); };
+void MakeDistinct(std::vector<NaiveRow>* rows, NaiveContext& context) {
+  const auto same = [&](const auto& a, const auto& b) { return context.Joins(a.second, b.second); };
   std::vector<NaiveRow> distinct;
   for (NaiveRow& row : *rows) {
     const bool again = std::any_of(distinct.begin(), distinct.end(), [&](const NaiveRow& other) {
@@ -209,7 +209,7 @@ class Runner {
       for (const NaiveClause& clause : part) rows = Through(clause, std::move(rows));
       for (NaiveRow& row : rows) all.push_back(std::move(row));
     }
-    if (query.parts.size() > 1 && !query.union_all) MakeDistinct(&all);
+    if (query.parts.size() > 1 && !query.union_all) MakeDistinct(&all, context_);
     return all;
   }
 
