@@ -118,9 +118,15 @@ class Server::Impl {
             options_.site, std::chrono::nanoseconds(options_.keep_alive_interval.nanoseconds()),
             std::chrono::nanoseconds(options_.login_timeout.nanoseconds()), options_.memory} {}
 
+  // The end of a session posts handlers, which must be destroyed with this server.
+  ~Impl() {
+    clients_.clear();
+    Stop();
+  }
+
   absl::Status Listen();
   void Stop() {
-    io_.stop();
+    options_.sockets != nullptr ? options_.sockets->Shutdown() : io_.stop();
     if (thread_.joinable()) thread_.join();
   }
 
@@ -132,7 +138,9 @@ class Server::Impl {
 
   const Options options_;
   const Connection::Options connection_options_;
-  asio::io_context io_{1};
+  std::optional<asio::io_context> own_io_;
+  asio::io_context& io_ =
+      options_.sockets != nullptr ? options_.sockets->context() : own_io_.emplace(1);
   tcp::acceptor acceptor_{io_};
   asio::steady_timer pause_{io_};
   prod::ServerTls tls_in_use_;
@@ -159,7 +167,7 @@ absl::Status Server::Impl::Listen() {
   // The server replaces its own process to rebuild a node, and must then bind the port again.
   (void)fcntl(acceptor_.native_handle(), F_SETFD, FD_CLOEXEC);
   Accept();
-  thread_ = std::thread([this] { io_.run(); });
+  if (own_io_.has_value()) thread_ = std::thread([this] { io_.run(); });
   return absl::OkStatus();
 }
 

@@ -1,5 +1,5 @@
-// The Bolt port (ADR 0077). One thread does the networking, and the sessions run on the event loop,
-// from where their requests take the same way as those of gRPC.
+// The Bolt port (ADR 0077). The sessions run on the event loop, from where their requests take the
+// same way as those of gRPC. The *network thread* is the loop's own, or else one of this server.
 //
 // The loop's thread only.
 #pragma once
@@ -16,6 +16,7 @@
 #include "core/env/scheduler.h"
 #include "prod/bolt/site.h"
 #include "prod/rpc/client_service.h"
+#include "prod/rpc/loop_sockets.h"
 
 namespace graphdb::bolt {
 
@@ -33,6 +34,7 @@ class Server {
     prod::ClientService::OperationObserver operation_observer;
     Site site = {};
     std::shared_ptr<MemoryPool> memory = {};  // may be null
+    prod::LoopSockets* sockets = nullptr;     // of the loop; null starts a thread
     // Set by the write proxy, whose routing tables name only itself.
     std::optional<OwnRoute> own_route = {};
     // The longest silence towards a client that waits for an answer.
@@ -46,7 +48,7 @@ class Server {
   // The loop must have dropped its events after Stop.
   ~Server();
 
-  // Ends the network thread, so that nothing more is posted to the loop.
+  // Ends the network thread, or shuts `sockets` down, so that nothing more is posted to the loop.
   void Stop();
 
  private:

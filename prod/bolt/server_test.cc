@@ -15,8 +15,8 @@
 #include "absl/strings/escaping.h"
 #include "core/bolt/framing.h"
 #include "gtest/gtest.h"
-#include "prod/env/event_loop.h"
 #include "prod/env/system_clock.h"
+#include "prod/rpc/queue_loop.h"
 
 namespace graphdb::bolt {
 namespace {
@@ -26,13 +26,14 @@ constexpr int kSilenceMs = 15 * kIntervalMs;
 constexpr int kPatienceMs = 30'000;
 constexpr char kRunHex[] = "b3108178a0a0";
 
-class BoltServerTest : public ::testing::Test {
+// The parameter says whether the server has a thread of its own.
+class BoltServerTest : public ::testing::TestWithParam<bool> {
  protected:
   ~BoltServerTest() override {
     close(socket_);
-    if (server_ != nullptr) server_->Stop();
     loop_.Stop();
     if (thread_.joinable()) thread_.join();
+    if (server_ != nullptr) server_->Stop();
     loop_.DropAll();
   }
 
@@ -51,6 +52,8 @@ class BoltServerTest : public ::testing::Test {
     options.port = ntohs(address.sin_port);
     options.clock = &clock_;
     options.loop = &loop_;
+    options.sockets = loop_.sockets();
+    ASSERT_EQ(options.sockets == nullptr, GetParam());
     options.handler = [](v1::ClientRequest request, const auto&, auto reply, auto) {
       v1::ClientResponse response;
       response.set_last(true);
@@ -102,26 +105,28 @@ class BoltServerTest : public ::testing::Test {
 
  private:
   prod::SystemClock clock_;
-  prod::EventLoop loop_{&clock_};
+  prod::QueueLoop loop_{&clock_, GetParam()};
   std::unique_ptr<Server> server_;
   std::thread thread_;
   const int socket_ = socket(AF_INET, SOCK_STREAM, 0);
 };
 
-TEST_F(BoltServerTest, NoopsAreSentOnlyWhileARequestIsOpen) {
+INSTANTIATE_TEST_SUITE_P(OwnThread, BoltServerTest, ::testing::Bool());
+
+TEST_P(BoltServerTest, NoopsAreSentOnlyWhileARequestIsOpen) {
   LogIn(Duration::Seconds(30));
   EXPECT_FALSE(HasInput(kSilenceMs));
   Send(kRunHex);
   for (int i = 0; i < 5; ++i) EXPECT_TRUE(ReadsNoop());
 }
 
-TEST_F(BoltServerTest, NoopsAreSentWhileAMessageArrives) {
+TEST_P(BoltServerTest, NoopsAreSentWhileAMessageArrives) {
   LogIn(Duration::Seconds(30));
   SendBytes(absl::HexStringToBytes("0006b310"));
   EXPECT_TRUE(ReadsNoop());
 }
 
-TEST_F(BoltServerTest, AServerWhoseLoopHangsIsSilent) {
+TEST_P(BoltServerTest, AServerWhoseLoopHangsIsSilent) {
   LogIn(Duration::Seconds(30));
   std::promise<void> resume;
   loop().Post("test.hang", [resumed = resume.get_future()] { resumed.wait(); });
@@ -131,7 +136,7 @@ TEST_F(BoltServerTest, AServerWhoseLoopHangsIsSilent) {
   EXPECT_TRUE(ReadsNoop());
 }
 
-TEST_F(BoltServerTest, TheTimeForALoginStartsAgainAfterLogOff) {
+TEST_P(BoltServerTest, TheTimeForALoginStartsAgainAfterLogOff) {
   LogIn(Duration::Seconds(2));
   EXPECT_FALSE(HasInput(2200));
   Succeeds("b06b");

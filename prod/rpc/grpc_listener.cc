@@ -35,6 +35,7 @@ using Clock = std::chrono::steady_clock;
 constexpr auto kRecountAfter = std::chrono::milliseconds(100);
 constexpr auto kRetryAfter = std::chrono::milliseconds(50);
 constexpr auto kLogEvery = std::chrono::minutes(1);
+constexpr int kSilentSeconds = 1;  // A connection that has sent nothing is accepted after this.
 
 bool SetOption(int descriptor, int level, int option, int value) {
   return setsockopt(descriptor, level, option, &value, sizeof(value)) == 0;
@@ -131,7 +132,10 @@ class GrpcListener::Impl {
             options_.credentials)) {}
 
   void Start() {
-    for (const int socket : sockets_) threads_.emplace_back([this, socket] { AcceptFrom(socket); });
+    for (const int socket : sockets_) {
+      if (options_.divert) (void)SetOption(socket, IPPROTO_TCP, TCP_DEFER_ACCEPT, kSilentSeconds);
+      threads_.emplace_back([this, socket] { AcceptFrom(socket); });
+    }
   }
 
   void Stop() {
@@ -174,6 +178,7 @@ class GrpcListener::Impl {
   void HandOver(int socket, int connection) {
     (void)SetOption(connection, IPPROTO_TCP, TCP_NODELAY, 1);
     (void)SetOption(connection, IPPROTO_TCP, TCP_USER_TIMEOUT, options_.unacknowledged_ms_max);
+    if (options_.divert && options_.divert(connection)) return;
     if (options_.on_spent) ReadMeter::Attach(connection, port_, options_.on_spent);
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
     parameters.listener_fd = socket;

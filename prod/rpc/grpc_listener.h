@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -37,6 +38,9 @@ class GrpcListener {
     int unacknowledged_ms_max = 0;
     // If set, each connection gets a ReadMeter with this callback.
     ReadMeter::OnSpent on_spent = nullptr;
+    // If set, it sees each connection first, normally after its first bytes have arrived. It
+    // returns whether it has taken the descriptor over. It runs on the listener's threads.
+    std::function<bool(int descriptor)> divert = nullptr;
   };
 
   // Opens the port for the server that `builder` will build. An error contains only the cause.

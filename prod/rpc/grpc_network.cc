@@ -21,8 +21,7 @@ namespace {
 
 // A batch holds one message of the largest size, or several small ones, and its framing.
 constexpr int kFrameBytesMax = static_cast<int>(env::kNetworkMessageBytesMax + (2u << 20));
-// A peer that answers no ping for that long is gone, whatever TCP believes.
-constexpr int kKeepaliveMs = 2000;
+constexpr int kKeepaliveMs = GrpcNetwork::kKeepaliveMs;
 constexpr int kConnectMs = 1000;
 constexpr size_t kConnectionsMax = 1024;
 constexpr int kHandshakeMs = 10'000;
@@ -73,8 +72,9 @@ struct GrpcNetwork::Impl {
       return grpc::CreateCustomChannel(address, ChannelCredentials(tls), own);
     };
     for (const bool urgent : {false, true}) {
-      (urgent ? made.urgent : made.main) = std::make_shared<PeerLink>(PeerLinkOptions{
-          &trust, name, make_channel, options.loop, options.log, &counters, urgent});
+      (urgent ? made.urgent : made.main) = std::make_shared<PeerLink>(
+          PeerLinkOptions{&trust, name, make_channel, options.loop, options.log, &counters, urgent,
+                          options.channel_tls.has_value(), options.source_host});
     }
     return made;
   }
@@ -108,7 +108,7 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   };
   impl->service = std::make_unique<PeerServiceImpl>(
       PeerServiceOptions{&impl->trust, in.loop, in.log, &impl->counters, impl->receiver,
-                         impl->strangers, note_source});
+                         impl->strangers, note_source, in.server_tls.has_value()});
   grpc::ServerBuilder builder;
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
@@ -213,7 +213,7 @@ void GrpcNetwork::Stop() {
 
 GrpcNetwork::Counters GrpcNetwork::counters() const {
   const TransportCounters& c = impl_->counters;
-  return {c.sent.load(), c.received.load(), c.dropped.load(), c.connected.load()};
+  return {c.sent.load(), c.received.load(), c.dropped.load(), c.connected.load(), c.direct.load()};
 }
 
 }  // namespace graphdb::prod

@@ -1,6 +1,7 @@
 // GrpcNetwork: env::Network over one long-lived gRPC stream per direction and
 // pair of nodes, on raft.raft_addr. Urgent messages have a second stream on a
-// connection of its own, and use the first while that is down.
+// connection of its own, and use the first while that is down. Between two nodes
+// whose loops serve sockets, the batches of the first move to a direct connection.
 //
 //   auto network = GrpcNetwork::Start(options);   // listens, begins to connect
 //   network->SetReceiver(...); network->Send(NodeId(1), bytes);
@@ -59,6 +60,8 @@ class GrpcNetwork : public env::Network {
   static constexpr size_t kQueueMessagesMax = 65536;
   static constexpr size_t kBatchBytes = 1u << 20;  // a batch is closed beyond it
   static constexpr size_t kReceivedBytesMax = 1u << 20;
+  // A peer that answers no ping for that long is gone, whatever TCP believes.
+  static constexpr int kKeepaliveMs = 2000;
   static constexpr uint32_t kProtocolVersion = 1;
 
   struct Counters {
@@ -66,6 +69,7 @@ class GrpcNetwork : public env::Network {
     uint64_t received = 0;
     uint64_t dropped = 0;
     uint64_t connected_peers = 0;
+    uint64_t direct_peers = 0;
   };
 
   // kUnavailable where the address can't be listened on; the text says why.

@@ -17,8 +17,10 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "prod/env/system_clock.h"
+#include "prod/rpc/direct_socket.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/peer_link.h"
+#include "prod/security/certificates.h"
 #include "prod/testing/loopback.h"
 
 namespace graphdb::prod {
@@ -46,11 +48,21 @@ class TestLog : public env::EventLog {
 class TestNode {
  public:
   TestNode(NodeId self, std::vector<GrpcNetworkOptions::Peer> peers, std::string source = "",
-           bool network_threads = false)
+           bool network_threads = false, const security::KeyPair* authority = nullptr)
       : loop_(&clock_, network_threads) {
     GrpcNetworkOptions options;
     options.self = self;
     options.listen_address = peers[self.value()].address;
+    if (authority != nullptr) {
+      const security::KeyPair own =
+          security::CreateCertificate({.name = peers[self.value()].name,
+                                       .hosts = {HostOfPeer(options.listen_address)},
+                                       .days = 1},
+                                      *authority)
+              .value();
+      options.server_tls = ServerTls{own.cert_pem, own.key_pem, authority->cert_pem};
+      options.channel_tls = ChannelTls{"", authority->cert_pem, own.cert_pem, own.key_pem};
+    }
     options.peers = std::move(peers);
     options.source_host = std::move(source);
     options.loop = &loop_;
@@ -172,6 +184,86 @@ TEST_P(GrpcNetworkModeTest, MessagesArriveWholeAndInOrderAndReconnect) {
   ASSERT_TRUE(again.status().ok()) << again.status();
   EXPECT_TRUE(a.SendUntilReceived(NodeId(1), again, "after"));
   EXPECT_TRUE(absl::StrContains(a.log().text(), "lost the connection to b"));
+}
+
+// The parameter says whether the port has TLS.
+class DirectLinkTest : public ::testing::TestWithParam<bool> {
+ protected:
+  std::unique_ptr<TestNode> Start(uint32_t node, bool network_threads = false) {
+    return std::make_unique<TestNode>(NodeId(node), peers_, "", network_threads,
+                                      GetParam() ? &authority_ : nullptr);
+  }
+  static bool BecomesDirect(TestNode& node) {
+    return Eventually([&] { return node.network().counters().direct_peers == 1; });
+  }
+
+  const ReservedPorts ports_{2};
+  const std::vector<GrpcNetworkOptions::Peer> peers_ = {{"a", ports_.address(0)},
+                                                        {"b", ports_.address(1)}};
+  const security::KeyPair authority_ =
+      security::CreateCertificate(
+          {.use = security::CertificateRequest::Use::kAuthority, .name = "ca", .days = 1}, {})
+          .value();
+};
+INSTANTIATE_TEST_SUITE_P(Tls, DirectLinkTest, ::testing::Bool());
+
+TEST_P(DirectLinkTest, MessagesKeepTheirOrderAcrossTheSwitchAndAfterARestart) {
+  const auto a = Start(0);
+  auto b = Start(1);
+  ASSERT_TRUE(Eventually([&] { return a->network().counters().connected_peers == 1; }));
+  std::vector<std::string> sent;
+  const auto send = [&](const std::string& message) {
+    a->Send(NodeId(1), message);
+    sent.push_back("0:" + message);
+  };
+  send("without a key");
+  ASSERT_TRUE(Eventually([&] { return b->received() == sent; }));
+  EXPECT_EQ(a->network().counters().direct_peers, 0u);
+  b->SetClusterKey("key");
+  a->SetClusterKey("key");
+  for (int i = 0; i < 50'000 && a->network().counters().direct_peers == 0; ++i) {
+    send(absl::StrCat(i));
+    std::this_thread::sleep_for(std::chrono::microseconds(50));
+  }
+  ASSERT_TRUE(BecomesDirect(*a));
+  for (const size_t size : {size_t{0}, env::kNetworkMessageBytesMax, size_t{65'533}, size_t{1}}) {
+    send(std::string(size, 'x'));
+  }
+  EXPECT_TRUE(Eventually([&] { return b->received().size() == sent.size(); }));
+  EXPECT_TRUE(b->received() == sent);
+
+  b.reset();
+  ASSERT_TRUE(Eventually([&] { return a->network().counters().direct_peers == 0; }));
+  b = Start(1);
+  b->SetClusterKey("key");
+  EXPECT_TRUE(a->SendUntilReceived(NodeId(1), *b, "after"));
+  a->SetClusterKey("key");
+  EXPECT_TRUE(BecomesDirect(*a));
+}
+
+TEST_P(DirectLinkTest, ANodeWithNetworkThreadsStaysOnGrpcInBothDirections) {
+  const auto a = Start(0);
+  const auto b = Start(1, /*network_threads=*/true);
+  a->SetClusterKey("key");
+  b->SetClusterKey("key");
+  ASSERT_TRUE(a->SendUntilReceived(NodeId(1), *b, "there"));
+  ASSERT_TRUE(b->SendUntilReceived(NodeId(0), *a, "back"));
+  EXPECT_EQ(a->network().counters().direct_peers + b->network().counters().direct_peers, 0u);
+}
+
+TEST_P(DirectLinkTest, AnUnknownTicketIsRefused) {
+  const auto b = Start(1);
+  b->SetClusterKey("key");
+  SystemClock clock;
+  QueueLoop loop(&clock);
+  DirectSocket stranger(*loop.sockets(), DirectSocket::NewTicket(GetParam()));
+  absl::Status outcome;
+  stranger.Dial({"ipv4:" + ports_.address(1), ""}, [&](const absl::Status& status) {
+    outcome = status;
+    loop.Stop();
+  });
+  loop.Run();
+  EXPECT_TRUE(absl::IsUnavailable(outcome)) << outcome;
 }
 
 // Only the receiving end of a stream that carries messages may be corked, and only while it lasts.

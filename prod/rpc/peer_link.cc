@@ -4,10 +4,12 @@
 #include <grpcpp/channel.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "prod/rpc/direct_socket.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
 #include "prod/security/secrets.h"
@@ -46,11 +48,17 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
 
   // Starts the next write, if none is under way.
   void Pump() {
-    if (!link_->connected_ || write_.pending() || closed_) return;
+    if (!link_->connected_ || closed_) return;
+    if (route_ == Route::kDirect) PumpDirect();
+    if (write_.pending()) return;
     v1::PeerFrame frame;
     if (std::exchange(proof_due_, false)) {
       *frame.mutable_proof() = link_->options_.trust->Prove(challenge_, link_->options_.peer_name);
-    } else if (!link_->TakeBatch(frame.mutable_batch())) {
+    } else if (route_ == Route::kSwitchDue) {
+      frame.set_switched(true);
+      route_ = Route::kDirect;
+      link_->options_.counters->direct.fetch_add(1);
+    } else if (route_ == Route::kDirect || !link_->TakeBatch(frame.mutable_batch())) {
       return;
     }
     QueueTag* const tag = write_.Arm(shared_from_this());
@@ -64,6 +72,39 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   void Prove() { proof_due_ = !challenge_.empty(); }
 
  private:
+  enum class Route : uint8_t { kStream, kSwitchDue, kDirect };
+
+  bool WantsTicket() const {
+    return !link_->options_.urgent && link_->options_.loop->sockets() != nullptr;
+  }
+
+  void Dial(const v1::PeerTicket& ticket) {
+    if (route_ != Route::kStream || ticket.key().empty() == link_->options_.has_tls) return;
+    direct_.emplace(*link_->options_.loop->sockets(), ticket);
+    direct_->Dial({context_.peer(), link_->options_.source_host, GrpcNetwork::kKeepaliveMs},
+                  [this](const absl::Status& status) {
+                    if (!status.ok()) return direct_.reset();
+                    route_ = Route::kSwitchDue;
+                    Pump();
+                  });
+  }
+
+  void PumpDirect() {
+    const auto written = [this](const absl::Status& status) {
+      if (!status.ok()) {
+        direct_error_ = std::string(status.message());
+        return Cancel();
+      }
+      writes_direct_ = false;
+      if (!link_->queue_.empty()) link_->FlushAtEndOfTurn();
+    };
+    while (!writes_direct_ && !link_->queue_.empty()) {
+      v1::PeerBatch batch;
+      link_->TakeBatch(&batch);
+      writes_direct_ = !direct_->Write(batch, written);
+    }
+  }
+
   void Started(bool ok) {
     if (!ok) return Close();
     v1::PeerFrame frame;
@@ -72,6 +113,7 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
     hello->set_from(link_->options_.trust->self_name());
     hello->set_to(link_->options_.peer_name);
     hello->set_urgent(link_->options_.urgent);
+    hello->set_wants_ticket(WantsTicket());
     if (!link_->learned_address_.empty())
       own_challenge_ = security::RandomBytes(PeerTrust::kChallengeBytes);
     hello->set_challenge(own_challenge_);
@@ -82,7 +124,7 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   // After a failed write, the read ends the attempt.
   void Written(bool ok) {
     if (closed_) return Close();
-    if (!ok || (!proof_due_ && link_->queue_.empty())) return;
+    if (!ok || (!proof_due_ && route_ != Route::kSwitchDue && link_->queue_.empty())) return;
     link_->options_.urgent ? link_->Flush() : link_->FlushAtEndOfTurn();
   }
 
@@ -99,16 +141,26 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
       link_->Welcomed();
       return stream_->Read(&in_, read_.Arm(shared_from_this()));
     }
+    if (ok && in_.has_ticket() && link_->connected_ && WantsTicket()) {
+      Dial(in_.ticket());
+      return stream_->Read(&in_, read_.Arm(shared_from_this()));
+    }
     if (ok) Cancel();  // only a sender may send that frame, or the receiver is a stranger
     Close();
   }
 
   void Close() {
     closed_ = true;
+    direct_.reset();
     if (!write_.pending()) stream_->Finish(&status_, finish_.Arm(shared_from_this()));
   }
 
-  void Finished(bool) { link_->Ended(status_); }
+  void Finished(bool) {
+    if (route_ == Route::kDirect) link_->options_.counters->direct.fetch_sub(1);
+    link_->Ended(direct_error_.empty()
+                     ? status_
+                     : grpc::Status(grpc::StatusCode::UNAVAILABLE, direct_error_));
+  }
 
   const std::shared_ptr<PeerLink> link_;
   grpc::ClientContext context_;
@@ -119,6 +171,10 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
   std::string own_challenge_;  // empty unless the address is a learned one
   bool proof_due_ = false;
   bool closed_ = false;
+  Route route_ = Route::kStream;
+  std::optional<DirectSocket> direct_;
+  bool writes_direct_ = false;  // stays set after a failure
+  std::string direct_error_;
   QueueOperation<Attempt, &Attempt::Started> start_;
   QueueOperation<Attempt, &Attempt::Written> write_;
   QueueOperation<Attempt, &Attempt::Read> read_;

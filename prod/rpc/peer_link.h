@@ -5,6 +5,9 @@
 // fails, every second attempt therefore goes to the IP address from which the peer is connected.
 // Nothing is sent there before the receiver has proved the cluster key.
 //
+// If the receiver offers a ticket, the batches move to a direct connection (direct_socket.h). If
+// that cannot be opened they stay on the stream, and if it breaks the stream is ended too.
+//
 // The loop's thread only, except for the counters.
 #pragma once
 
@@ -28,6 +31,7 @@ struct TransportCounters {
   std::atomic<uint64_t> received{0};
   std::atomic<uint64_t> dropped{0};
   std::atomic<uint64_t> connected{0};
+  std::atomic<uint64_t> direct{0};  // links that send on a direct connection
 };
 
 struct PeerLinkOptions {
@@ -41,6 +45,9 @@ struct PeerLinkOptions {
   env::EventLog* log = nullptr;
   TransportCounters* counters = nullptr;
   bool urgent = false;  // as in PeerHello
+  // For a direct connection.
+  bool has_tls = false;
+  std::string source_host = {};
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {

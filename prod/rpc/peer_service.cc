@@ -2,6 +2,7 @@
 
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -11,11 +12,13 @@
 #include <thread>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/status_macros.h"
+#include "prod/rpc/direct_socket.h"
 #include "prod/rpc/grpc_network.h"
 #include "prod/rpc/queue_tag.h"
 #include "prod/security/secrets.h"
@@ -36,6 +39,9 @@ constexpr size_t kRefusedSendersMax = 128;
 constexpr size_t kSenderBytesMax = 80;
 constexpr size_t kMessageOverheadBytes = 64;
 constexpr std::chrono::milliseconds kDeliverFor{5};
+// While a sender does not switch to a direct connection, it gets new tickets ever more rarely.
+constexpr std::chrono::seconds kTicketPauseMin{2};
+constexpr std::chrono::seconds kTicketPauseMax{600};
 
 // gRPC names the other end as "ipv4:10.0.0.1:5" or "ipv6:%5B::1%5D:5".
 std::string SourceHostOf(const std::string& peer) {
@@ -45,8 +51,8 @@ std::string SourceHostOf(const std::string& peer) {
 
 }  // namespace
 
-// One stream that a peer opened. It has at most one operation pending. That operation, or a
-// delivery that waits for the loop, keeps it alive.
+// One stream that a peer opened, with its direct connection if it has one. The stream has at most
+// one operation pending. That operation, or a delivery that waits for the loop, keeps it alive.
 class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> {
  public:
   explicit Incoming(PeerServiceImpl* service) : service_(service), stream_(&context_) {
@@ -54,6 +60,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
   ~Incoming() {
     Uncork();
+    DropDirect();
     CountAsStranger(false);
     --service_->streams_;
   }
@@ -63,7 +70,49 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
                                      service_->arrivals_.get(), accept_.Arm(shared_from_this()));
   }
 
+  void AcceptDirect(int descriptor) {
+    service_->tickets_.erase(ticket_.id());
+    reads_direct_ = true;  // until the handshake has ended
+    direct_.emplace(*service_->options_.loop->sockets(), ticket_);
+    direct_->Accept(descriptor, [this](const absl::Status& status) { ReadDirect(status); });
+  }
+
  private:
+  void DropDirect() {
+    service_->tickets_.erase(ticket_.id());
+    direct_.reset();
+  }
+
+  // Returns whether it has begun to write a ticket.
+  bool OfferTicket() {
+    if (!wants_ticket_ || !has_key_ || switched_) return false;
+    const auto now = std::chrono::steady_clock::now();
+    if (now < next_ticket_) return false;
+    next_ticket_ = now + ticket_pause_;
+    ticket_pause_ = std::min(2 * ticket_pause_, kTicketPauseMax);
+    DropDirect();
+    Uncork();
+    ticket_ = DirectSocket::NewTicket(service_->options_.has_tls);
+    service_->tickets_[ticket_.id()] = this;
+    v1::PeerFrame frame;
+    *frame.mutable_ticket() = ticket_;
+    stream_.Write(frame, write_.Arm(shared_from_this()));
+    return true;
+  }
+
+  // After the switch, an error ends the stream as well, and the sender connects again.
+  void ReadDirect(const absl::Status& status) {
+    reads_direct_ = false;
+    Identify();
+    if (!status.ok() || !allowed_) {
+      DropDirect();
+      if (switched_) context_.TryCancel();
+      return;
+    }
+    Deliver(&direct_in_);
+    ReadNext();
+  }
+
   void Accepted(bool ok) {
     if (!ok) return;
     service_->quiet_ticks_ = 0;
@@ -108,7 +157,11 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   }
 
   void ReadNext() {
-    if (read_.pending() || closed_ || waiting_bytes_ >= GrpcNetwork::kReceivedBytesMax) return;
+    if (closed_ || waiting_bytes_ >= GrpcNetwork::kReceivedBytesMax) return;
+    if (switched_ && direct_.has_value() && !std::exchange(reads_direct_, true)) {
+      direct_->Read(&direct_in_, [this](const absl::Status& status) { ReadDirect(status); });
+    }
+    if (read_.pending() || write_.pending() || OfferTicket()) return;
     QueueTag* const tag = read_.Arm(shared_from_this());
     // Heartbeats must not wait for the lane. Nor must a proof, while its connection uses up the
     // bytes that a stranger may send.
@@ -131,11 +184,17 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
                                  "; give raft.join_secret_file the same content on every node"));
     }
     if (in_.has_proof()) return ReadNext();
+    if (in_.switched()) {
+      switched_ = true;
+      Uncork();
+      if (direct_.has_value()) return ReadNext();
+      return Finish({grpc::StatusCode::UNAVAILABLE, "the direct connection has ended"});
+    }
     if (!in_.has_batch()) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "expected a batch"});
     if (!socket_.has_value()) {
       service_->corked_.insert(&socket_.emplace(context_.peer(), service_->listener_->port()));
     }
-    Deliver();
+    Deliver(in_.mutable_batch());
     ReadNext();
   }
 
@@ -152,6 +211,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     closed_ = true;
     source_.reset();
     Uncork();
+    DropDirect();
     stream_.Finish(status, write_.Arm(shared_from_this()));
   }
 
@@ -168,6 +228,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     if (!known.ok()) return Refuse(std::string(known.message()));
     name_ = in_.hello().from();
     urgent_ = in_.hello().urgent();
+    wants_ticket_ = in_.hello().wants_ticket() && service_->options_.loop->sockets() != nullptr;
     challenge_ = security::RandomBytes(PeerTrust::kChallengeBytes);
     v1::PeerFrame frame;
     v1::PeerWelcome* const welcome = frame.mutable_welcome();
@@ -179,14 +240,14 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
     stream_.Write(frame, write_.Arm(shared_from_this()));
   }
 
-  void Deliver() {
+  void Deliver(v1::PeerBatch* batch) {
     const bool posted = !waiting_.empty();
-    service_->options_.counters->received.fetch_add(
-        static_cast<uint64_t>(in_.batch().messages_size()));
-    for (std::string& message : *in_.mutable_batch()->mutable_messages()) {
+    service_->options_.counters->received.fetch_add(static_cast<uint64_t>(batch->messages_size()));
+    for (std::string& message : *batch->mutable_messages()) {
       waiting_bytes_ += kMessageOverheadBytes + message.size();
       waiting_.push_back(std::move(message));
     }
+    batch->Clear();
     if (!posted && !waiting_.empty()) PostDelivery();
   }
 
@@ -233,6 +294,14 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
   size_t waiting_bytes_ = 0;
   std::optional<CorkedSocket> socket_;  // from the first batch on
   v1::PeerFrame in_;
+  bool wants_ticket_ = false;
+  v1::PeerTicket ticket_;  // the last one
+  std::chrono::steady_clock::time_point next_ticket_;
+  std::chrono::seconds ticket_pause_ = kTicketPauseMin;
+  bool switched_ = false;  // Reading `direct_` before that would change the order of messages.
+  bool reads_direct_ = false;
+  v1::PeerBatch direct_in_;
+  std::optional<DirectSocket> direct_;
   QueueOperation<Incoming, &Incoming::Accepted> accept_;
   QueueOperation<Incoming, &Incoming::Read> read_;
   QueueOperation<Incoming, &Incoming::Written> write_;
@@ -249,6 +318,9 @@ absl::Status PeerServiceImpl::Start(grpc::ServerBuilder* builder, GrpcListener::
   port.on_spent = [this](std::shared_ptr<ReadMeter> meter) {
     options_.loop->Post("rpc.credit", [this, meter = std::move(meter)] { Review(*meter); });
   };
+  if (options_.loop->sockets() != nullptr) {
+    port.divert = [this](int descriptor) { return Divert(descriptor); };
+  }
   GRAPHDB_ASSIGN_OR_RETURN(listener_, GrpcListener::Open(std::move(port), builder));
   builder->RegisterService(&service_);
   arrivals_ = builder->AddCompletionQueue();
@@ -267,6 +339,20 @@ void PeerServiceImpl::TakeNewStreams() {
          grpc::CompletionQueue::GOT_EVENT) {
     static_cast<QueueTag*>(tag)->Done(ok);
   }
+}
+
+bool PeerServiceImpl::Divert(int descriptor) {
+  std::optional<std::string> ticket = DirectSocket::Claim(descriptor);
+  if (!ticket.has_value()) return false;
+  absl::Cleanup closes = [descriptor] { close(descriptor); };
+  options_.loop->Post("rpc.direct", [this, descriptor, id = *std::move(ticket),
+                                     closes = std::move(closes)]() mutable {
+    const auto found = tickets_.find(id);
+    if (found == tickets_.end()) return;
+    std::move(closes).Cancel();
+    found->second->AcceptDirect(descriptor);
+  });
+  return true;
 }
 
 void PeerServiceImpl::Review(ReadMeter& meter) {

@@ -31,6 +31,7 @@ struct PeerServiceOptions {
   std::shared_ptr<env::Network::Receiver> strangers;  // likewise; `receiver` stands in while empty
   // As PeerLink::NoteSource.
   std::function<void(const std::string& peer, std::weak_ptr<const std::string> host)> note_source;
+  bool has_tls = false;
 };
 
 class PeerServiceImpl {
@@ -47,6 +48,8 @@ class PeerServiceImpl {
   // Says each reason once in a row for each sender.
   void LogRefusal(const std::string& sender, const std::string& why);
   void TakeNewStreams();
+  // Takes a direct connection over, on the listener's thread.
+  bool Divert(int descriptor);
   // Gives more credit to a connection that has proved no secret, or closes it.
   void Review(ReadMeter& meter);
   void Tick();
@@ -60,6 +63,7 @@ class PeerServiceImpl {
   std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<GrpcListener> listener_;
   std::map<std::string, std::string> last_refusals_;  // by sender
+  std::map<std::string, Incoming*> tickets_;          // that have not been used, by id
   size_t strangers_ = 0;  // open streams that have not proved the cluster key
   std::set<CorkedSocket*> corked_;
   int quiet_ticks_ = 0;  // since a stream arrived or was busy

@@ -77,11 +77,21 @@ struct QueueLoop::Impl {
   Waker waker;
   SteadyClock::time_point polled;
   std::optional<NetworkThreads> threads;
+  std::unique_ptr<LoopSockets> sockets;
+  std::atomic<bool> sockets_ready = false;
 };
 
 QueueLoop::QueueLoop(env::Clock* clock, bool network_threads)
     : EventLoop(clock), has_network_threads_(network_threads), impl_(std::make_unique<Impl>()) {
-  if (network_threads) impl_->threads.emplace(impl_->queue.get());
+  if (network_threads) {
+    impl_->threads.emplace(impl_->queue.get());
+    return;
+  }
+  impl_->sockets = LoopSockets::Attach([this] { RunTags(Duration()); },
+                                       [this] {
+                                         impl_->sockets_ready = true;
+                                         impl_->waker.Ring(impl_->queue.get());
+                                       });
 }
 
 QueueLoop::~QueueLoop() {
@@ -95,10 +105,12 @@ QueueLoop::~QueueLoop() {
   void* tag = nullptr;
   bool ok = false;
   while (impl_->queue->Next(&tag, &ok)) static_cast<QueueTag*>(tag)->Done(false);
+  impl_->sockets.reset();
 }
 
 grpc::ServerCompletionQueue* QueueLoop::queue() { return impl_->queue.get(); }
 grpc::ServerBuilder* QueueLoop::builder() { return &impl_->builder; }
+LoopSockets* QueueLoop::sockets() { return impl_->sockets.get(); }
 
 void QueueLoop::HandOver(NetworkLane lane, Callback start) {
   impl_->threads->Add(lane, std::move(start));
@@ -112,10 +124,22 @@ void QueueLoop::AfterOperations(NetworkLane lane, const char* kind, Callback cal
 }
 
 void QueueLoop::Wake() {
-  has_network_threads_ ? impl_->threads->Wake() : impl_->waker.Ring(impl_->queue.get());
+  if (has_network_threads_) return impl_->threads->Wake();
+  // Poll does not wait after a handler has run.
+  if (sockets() == nullptr || !sockets()->IsRunningHandler()) impl_->waker.Ring(queue());
 }
 
+// An event may have completed an operation on a socket at once, for which no wake-up comes.
 void QueueLoop::Poll(std::optional<Duration> wait) {
+  if (sockets() != nullptr && sockets()->RunReady()) {
+    NoteAwake();
+    wait = Duration();
+  }
+  RunTags(wait);
+  if (impl_->sockets_ready.exchange(false)) sockets()->RunReady();
+}
+
+void QueueLoop::RunTags(std::optional<Duration> wait) {
   if (has_network_threads_) {
     return impl_->threads->RunTags(wait, [&] {
       if (wait != Duration()) NoteAwake();
@@ -138,7 +162,7 @@ void QueueLoop::Poll(std::optional<Duration> wait) {
 }
 
 void QueueLoop::RunTagsUntil(absl::FunctionRef<bool()> done) {
-  while (!done()) Poll(kShutdownPoll);
+  while (!done()) RunTags(kShutdownPoll);
 }
 
 }  // namespace graphdb::prod

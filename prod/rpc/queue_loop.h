@@ -3,6 +3,9 @@
 // another (docs/adr/0068-one-thread-for-io.md). With network threads, those read and write the
 // sockets instead (docs/adr/0108-network-threads.md).
 //
+// Without network threads it also serves the sockets of Bolt and of peers (loop_sockets.h). Their
+// handlers run between events, like tags.
+//
 // Every tag on the queue is a QueueTag. Tags run between events, on the loop's thread. No other
 // thread of the process should wait on a queue that polls, because it would take over the sockets.
 //
@@ -15,6 +18,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "prod/env/event_loop.h"
+#include "prod/rpc/loop_sockets.h"
 #include "prod/rpc/queue_tag.h"
 
 namespace grpc {
@@ -33,6 +37,9 @@ class QueueLoop final : public EventLoop {
   // A queue announces the new calls of one server only, which has to be made by this builder.
   grpc::ServerBuilder* builder();
 
+  // Null with network threads, and where gRPC has been told not to use epoll.
+  LoopSockets* sockets();
+
   bool has_network_threads() const { return has_network_threads_; }
   // Calls `start`, which starts one operation on the queue: at once, or on the lane's thread. It
   // may use only what the armed tag keeps alive, and nothing after the operation has started. The
@@ -50,6 +57,7 @@ class QueueLoop final : public EventLoop {
  private:
   void Poll(std::optional<Duration> wait) override;
   void Wake() override;
+  void RunTags(std::optional<Duration> wait);
   void HandOver(NetworkLane lane, Callback start);
 
   struct Impl;

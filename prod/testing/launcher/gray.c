@@ -85,3 +85,10 @@ ssize_t sendmsg(int file, const struct msghdr* message, int flags) {
   }
   return syscall(SYS_sendmsg, file, message, flags);
 }
+
+// A direct connection between nodes writes with this call.
+ssize_t send(int file, const void* bytes, size_t size, int flags) {
+  struct iovec part = {(void*)bytes, size};
+  const struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
+  return sendmsg(file, &message, flags);
+}

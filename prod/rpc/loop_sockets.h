@@ -1,0 +1,51 @@
+// LoopSockets: an Asio context that the event loop serves while it waits on a gRPC completion queue
+// (docs/adr/0126-sockets-on-the-loop.md).
+//
+// gRPC 1.51 has no way to wait for a foreign descriptor, and neither library shows its epoll
+// descriptor. This file therefore defines epoll_wait. It learns both descriptors from their first
+// calls, adds Asio's to gRPC's set, and takes that descriptor's events out of what gRPC receives.
+//
+// Invariants:
+//   1. Handlers run only in RunReady.
+//   2. When a socket or timer of the context becomes ready, the thread that polls for gRPC calls
+//      `wake`. That may be any thread of the process.
+//
+// The loop's thread only, except for IsRunningHandler.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "absl/functional/function_ref.h"
+
+namespace boost::asio {
+class io_context;  // NOLINT(readability-identifier-naming): the name is Boost's.
+}  // namespace boost::asio
+
+namespace graphdb::prod {
+
+class LoopSockets {
+ public:
+  // `poll_grpc` makes gRPC poll once without waiting. Returns null if gRPC does not use epoll.
+  static std::unique_ptr<LoopSockets> Attach(absl::FunctionRef<void()> poll_grpc,
+                                             std::function<void()> wake);
+  ~LoopSockets();
+  LoopSockets(const LoopSockets&) = delete;
+  LoopSockets& operator=(const LoopSockets&) = delete;
+
+  boost::asio::io_context& context();
+  // Runs the handlers that are ready, for a few milliseconds at most. Returns whether there were
+  // any; if so, more may be ready without another call of `wake`.
+  bool RunReady();
+  bool IsRunningHandler() const;
+  // Destroys all pending handlers. None runs afterwards.
+  void Shutdown();
+
+ private:
+  class Context;
+  LoopSockets();
+
+  const std::unique_ptr<Context> context_;
+};
+
+}  // namespace graphdb::prod
