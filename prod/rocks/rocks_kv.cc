@@ -24,6 +24,7 @@
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
 #include "core/base/status_macros.h"
+#include "core/env/failed_reader.h"
 #include "prod/env/job_thread.h"
 #include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
@@ -96,28 +97,6 @@ absl::StatusOr<uint64_t> WriteTo(rocksdb::DB& db, const env::KvBatch& batch) {
   GRAPHDB_RETURN_IF_ERROR(ToStatus(db.Write(options, &out)));
   return db.GetLatestSequenceNumber();
 }
-
-// Stands in for an engine that lacks a batch for which Write has returned OK.
-class FailedReader final : public env::KvReader, public env::KvIterator {
- public:
-  explicit FailedReader(absl::Status failure) : failure_(std::move(failure)) {}
-
-  absl::StatusOr<std::optional<std::string>> Get(absl::string_view) const override {
-    return failure_;
-  }
-  std::unique_ptr<env::KvIterator> Iterate(absl::string_view, absl::string_view) const override {
-    return std::make_unique<FailedReader>(failure_);
-  }
-  void Seek(absl::string_view) override {}
-  bool Valid() const override { return false; }
-  void Next() override {}
-  absl::string_view key() const override { return {}; }
-  absl::string_view value() const override { return {}; }
-  absl::Status status() const override { return failure_; }
-
- private:
-  const absl::Status failure_;
-};
 
 class RocksSnapshot : public env::KvReader {
  public:
@@ -544,7 +523,7 @@ absl::Status RocksKv::VerifyFiles() const { return FileVerifier(*impl_->db).Run(
 
 std::unique_ptr<env::KvReader> RocksKv::Snapshot() {
   const absl::Status written = impl_->AwaitAll();
-  if (!written.ok()) return std::make_unique<FailedReader>(written);
+  if (!written.ok()) return std::make_unique<env::FailedReader>(written);
   return std::make_unique<RocksSnapshot>(*impl_->db, impl_->cursors);
 }
 
@@ -580,7 +559,7 @@ std::unique_ptr<env::KvIterator> RocksKv::Iterate(absl::string_view lower,
                                                   absl::string_view upper) const {
   const absl::Status written =
       IsWithinPrefix(lower, upper) ? impl_->AwaitPrefix(lower) : impl_->AwaitAll();
-  if (!written.ok()) return std::make_unique<FailedReader>(written);
+  if (!written.ok()) return std::make_unique<env::FailedReader>(written);
   return impl_->iterators->Iterate(lower, upper);
 }
 

@@ -14,6 +14,7 @@
 #include "core/base/status_macros.h"
 #include "core/cluster/node/node.h"
 #include "core/env/env.h"
+#include "core/storage/write_back_table.h"
 #include "prod/backup/targets.h"
 #include "prod/bolt/server.h"
 #include "prod/console/files.h"
@@ -105,6 +106,7 @@ struct Server::Impl {
   std::optional<DiskSpace> space;
   std::unique_ptr<PosixDisk> disk;
   std::unique_ptr<RocksKv> kv;
+  std::optional<storage::WriteBackTable> write_back;
   std::unique_ptr<LoopbackNetwork> loopback;
   std::unique_ptr<GrpcNetwork> grpc_network;
   std::unique_ptr<GrpcRemote> remote;
@@ -171,6 +173,7 @@ absl::Status Server::Impl::OpenStorage() {
   options.compacts_when_idle = true;
   options.reclaims_ranges = true;
   GRAPHDB_ASSIGN_OR_RETURN(kv, RocksKv::Open(options));
+  write_back.emplace(*kv, loop, process);
   return absl::OkStatus();
 }
 
@@ -282,9 +285,10 @@ absl::Status Server::Impl::OpenBolt(const ClientService::Options& like) {
   bolt::Site site{config.bolt->allowed_origins, config.bolt->advertised_addr.ToString()};
   if (config.bolt->console) site.files = console::Files();
   GRAPHDB_ASSIGN_OR_RETURN(
-      bolt_server, bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt),
-                                        &clock, &loop, like.origin_handler, like.observer,
-                                        like.operation_observer, std::move(site), like.memory}));
+      bolt_server,
+      bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, &loop,
+                           like.origin_handler, like.observer, like.operation_observer,
+                           std::move(site), like.memory, loop.sockets()}));
   log.Log(env::LogLevel::kInfo, "server",
           absl::StrCat("listening for Bolt on ", address.ToString()));
   return absl::OkStatus();
@@ -462,8 +466,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
       impl.loopback != nullptr ? static_cast<env::Network&>(*impl.loopback) : *impl.grpc_network;
   impl.workers.emplace(&impl.loop, config.resources.worker_threads);
   impl.env.emplace(env::Env{
-      impl.clock, impl.loop, network, *impl.disk, *impl.kv, impl.random, impl.log, impl.process,
-      impl.remote.get(), &*impl.workers,
+      impl.clock, impl.loop, network, *impl.disk, *impl.write_back, impl.random, impl.log,
+      impl.process, impl.remote.get(), &*impl.workers,
       config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder,
       &impl.backup_targets, impl.cache_files.get()});
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
@@ -479,6 +483,8 @@ void Server::Run() {
   impl_->signals = std::thread([this] { impl_->WaitForSignals(); });
   impl_->signals.detach();  // it waits for a second signal until the process ends
   impl_->loop.Run();
+  // RocksDB flushes when it is closed, so the next start has no entries to apply again.
+  impl_->write_back->Drain().IgnoreError();
   impl_->log.Log(env::LogLevel::kInfo, "server", "stopped");
 }
 
