@@ -111,6 +111,7 @@ absl::StatusOr<bool> Applier::Forgotten(uint64_t session, uint64_t sequence) con
 }
 
 absl::StatusOr<bool> Applier::Admit(const v1::TxnId& txn) {
+  if (result_->valid) return true;
   GRAPHDB_ASSIGN_OR_RETURN(const auto dedupe, Dedupe(txn.session(), txn.sequence()));
   if (dedupe.has_value()) {
     GRAPHDB_COVER("shard.duplicate_commit");
@@ -225,6 +226,7 @@ bool Applier::ValidateUniqueKeys(const Touched& touched, const KeyVersions& vers
 
 absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& part,
                                        const Touched& touched, uint32_t own_kinds) {
+  if (result_->valid) return true;
   const Timestamp start_ts(txn.start_ts());
   if (RefusesWrites(start_ts)) return false;
   if (!part.reserved_by().empty()) {
@@ -252,11 +254,9 @@ absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& 
   GRAPHDB_ASSIGN_OR_RETURN(
       std::optional<std::string> violation,
       Violation(reader_, part, touched, versions, own_nodes, pages_.edge_entries));
-  if (violation.has_value()) {
-    Refuse(v1::VERDICT_CONSTRAINT, *std::move(violation));
-    return false;
-  }
-  return true;
+  if (violation.has_value()) Refuse(v1::VERDICT_CONSTRAINT, *std::move(violation));
+  result_->valid = !violation.has_value();
+  return result_->valid;
 }
 
 absl::Status Applier::Commit(const v1::OneShardCommit& commit) {

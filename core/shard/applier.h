@@ -54,8 +54,8 @@ class Applier {
   absl::Status RaiseFloors(const v1::RaiseFloors& floors);
   absl::Status Adopt(const v1::Adopt& adopt);
 
-  // Whether a transaction may still enter here (rules T6, T7); false: the
-  // verdict is set.
+  // These two pass at once if the caller has set ApplyResult::valid.
+  // Whether a transaction may still enter here (rules T6, T7); false: the verdict is set.
   absl::StatusOr<bool> Admit(const v1::TxnId& txn);
   // Rules T1 and T8; false: the verdict is set. `own_kinds`: the intents of earlier pieces.
   absl::StatusOr<bool> Validate(const v1::TxnId& txn, const v1::TxnPart& part,

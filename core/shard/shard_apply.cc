@@ -561,8 +561,8 @@ void EntryCheck::CheckCarriedRetries(const v1::ApplyCopy& copy) const {
 absl::StatusOr<ApplyResult> ShardStateMachine::Apply(Term term, LogIndex index,
                                                      absl::string_view command,
                                                      const env::KvReader& engine,
-                                                     env::KvBatch* batch,
-                                                     storage::NodeCache* nodes) const {
+                                                     env::KvBatch* batch, storage::NodeCache* nodes,
+                                                     bool known_valid) const {
   // An arena saves an allocation for each key of a large commit.
   alignas(std::max_align_t) char first_block[kArenaBlockBytes];
   google::protobuf::Arena arena(first_block, sizeof(first_block));
@@ -583,7 +583,9 @@ absl::StatusOr<ApplyResult> ShardStateMachine::Apply(Term term, LogIndex index,
   result.proposer_term = Term(parsed.proposer_term());
   result.proposal = parsed.proposal();
   result.kind = parsed.body_case();
-  const bool checks = CostlyChecksEnabled();
+  result.valid = known_valid;
+  // The check needs the reads of the validation. The replica that did them has run it.
+  const bool checks = CostlyChecksEnabled() && !known_valid;
   KeyEffects reads;
   const RecordingReader recording(engine, &reads);
   Applier applier(shard_, pages_, newest_, checks ? recording : engine, nodes, batch, &result);

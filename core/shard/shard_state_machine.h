@@ -16,7 +16,8 @@
 //   2. What an entry does is one batch; the host adds its applied record to it,
 //      so both are kept or lost together (rule L5).
 //   3. Validation happens here and only here (rules T1, T6, T7, T8, O1): what a
-//      leader checked before it proposed decides nothing.
+//      leader checked before it proposed decides nothing. A replica may skip it
+//      for an entry that another has applied and found valid (rule T13).
 //   4. A refused command changes nothing but the applied index and, for a
 //      commit or a home's prepare, an ABORTED record: the verdict is final.
 //
@@ -54,6 +55,7 @@ struct ApplyResult {
   v1::ShardCommand::BodyCase kind = v1::ShardCommand::BODY_NOT_SET;
   bool stale_epoch = false;  // refused by rule O1; nothing below is set
 
+  bool valid = false;                       // commit, prepare: it was admitted and validated
   v1::Verdict verdict = v1::VERDICT_UNSET;  // commit, prepare
   v1::TxnState state = v1::TXN_UNSET;       // decide, question, resolve
   v1::FenceState fence = v1::FENCE_UNSET;   // fence
@@ -86,10 +88,12 @@ class ShardStateMachine {
                              uint32_t newest = kNewestClusterVersion)
       : shard_(shard), pages_(pages), newest_(newest) {}
 
-  // `nodes` may be null. The caller tells it of the batch.
+  // `nodes` may be null. The caller tells it of the batch. `known_valid` is ApplyResult::valid of
+  // this entry on another replica.
   absl::StatusOr<ApplyResult> Apply(Term term, LogIndex index, absl::string_view command,
                                     const env::KvReader& engine, env::KvBatch* batch,
-                                    storage::NodeCache* nodes = nullptr) const;
+                                    storage::NodeCache* nodes = nullptr,
+                                    bool known_valid = false) const;
   // For entries that are Raft's own (no-op, config): they change nothing here.
   void Advance(Term, LogIndex, env::KvBatch*) const {}
 

@@ -45,6 +45,7 @@ struct GroupView {
   const txn::ShardLeader* serving = nullptr;       // of a shard
   size_t unanswered = 0;                           // requests of other nodes and of this one
   uint32_t generation = 0;                         // replicas of the group deleted since the start
+  uint64_t disagreements = 0;                      // with a leader's verdicts, since the start
 };
 
 class RecordCache;

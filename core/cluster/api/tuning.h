@@ -17,8 +17,12 @@ struct Tuning {
   size_t append_bytes_max = 1u << 20;
   size_t inflight_messages_max = 256;
   size_t apply_bytes_max = 4u << 20;
+  uint32_t log_pace_us = 2'000;  // between the blocks of a busy log; 0: each begins at once
   // The followers of a node apply their entries together, at this interval; 0: at once.
   uint32_t follower_apply_ms = 20;
+  // Followers validate one in so many of the entries that their leader has found valid. With 0, a
+  // leader does not name those entries.
+  uint32_t verdict_sample = 16;
   // Snapshots between nodes: a message, and what is ingested at once.
   size_t snapshot_piece_bytes = 256u << 10;
   uint64_t install_step_bytes = 256u << 10;

@@ -86,6 +86,7 @@ class Node::Impl final : public PeerHandler,
   void OnRaftMessage(NodeId from, absl::string_view bytes) override {
     groups_.OnRaftMessage(from, bytes);
   }
+  void OnValidEntries(const v1::ValidEntries& entries) override { groups_.OnValidEntries(entries); }
   void OnHello(NodeId from, const v1::PeerMessage& message) override;
   void OnStranger(NodeId from, const v1::PeerMessage& message) override;
   bool Accepts(NodeId from, StoreId store) override;
@@ -125,6 +126,7 @@ class Node::Impl final : public PeerHandler,
   const v1::MetaStateView* KnownMeta() const override { return &Meta(); }
   bool Hears(NodeId node) const override { return membership_.Hears(node); }
   bool HasFaultyLink(NodeId node) const override { return gray_.links().IsFaulty(node); }
+  bool IsCutOff() const override { return gray_.links().cut_off(); }
   // ControlHost
   v1::NodeFitness fitness() const override { return gray_.fitness().verdict(); }
   bool groups_started() const override { return groups_.started(); }

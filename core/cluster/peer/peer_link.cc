@@ -55,6 +55,7 @@ void PeerLink::OnMessage(NodeId from, absl::string_view bytes) {
   if (!IsOurs(message.cluster_id()) || !handler_.Accepts(from, store)) return;
   if (message.declines_leadership()) handler_.OnDeclines(from);
   handler_.OnNewest(from, shard::VersionOf(message.newest_version()));
+  for (const v1::ValidEntries& entries : message.valid_entries()) handler_.OnValidEntries(entries);
   if (!message.raft().empty()) {
     Cork();
     for (const std::string& raft : message.raft()) handler_.OnRaftMessage(from, raft);
@@ -92,6 +93,24 @@ void PeerLink::QueueRaft(NodeId to, std::string bytes, bool urgent) {
   raft_queued_ = true;
 }
 
+void PeerLink::QueueValidEntry(NodeId to, ShardId group, Term term, LogIndex index) {
+  constexpr int kRunsMax = 1024;
+  auto& runs = valid_out_[to];
+  if (!runs.empty()) {
+    v1::ValidEntries& last = *runs.rbegin();
+    const bool follows = last.first() + last.count() == index.value();
+    if (last.group() == group.value() && last.term() == term.value() && follows) {
+      return last.set_count(last.count() + 1);
+    }
+  }
+  if (runs.size() == kRunsMax) return;
+  v1::ValidEntries& run = *runs.Add();
+  run.set_group(group.value());
+  run.set_term(term.value());
+  run.set_first(index.value());
+  run.set_count(1);
+}
+
 void PeerLink::Uncork() {
   corked_ = false;
   FlushRaft();
@@ -124,6 +143,7 @@ std::string PeerLink::Encode(v1::PeerMessage& message) const {
 void PeerLink::SendRaft(NodeId to, std::vector<std::string>& messages, bool urgent) {
   for (auto next = messages.begin(); next != messages.end() && !muted_ && !holds_raft_;) {
     v1::PeerMessage message;
+    message.mutable_valid_entries()->Swap(&valid_out_[to]);
     size_t bytes = 0;
     do {
       bytes += next->size();

@@ -66,6 +66,8 @@ class PeerHandler {
   // What `from` knows, with every message of this cluster, likewise before the rest.
   virtual void OnNewest(NodeId from, uint32_t newest) = 0;
   virtual void OnRaftMessage(NodeId from, absl::string_view bytes) = 0;
+  // Comes before the Raft messages, which may commit these entries.
+  virtual void OnValidEntries(const v1::ValidEntries& entries) {}
   virtual void OnHello(NodeId from, const v1::PeerMessage& message) = 0;
   // A Hello, its reply or a refusal from a sender that has not proved its membership.
   virtual void OnStranger(NodeId from, const v1::PeerMessage& message) {}
@@ -99,6 +101,8 @@ class PeerLink {
   // corked FlushRaft does nothing: a tick of many groups makes one message per node.
   // An urgent message may overtake others (env::Network::SendUrgent).
   void QueueRaft(NodeId to, std::string bytes, bool urgent = false);
+  // Leaves with the next Raft message to `to`, and may be lost.
+  void QueueValidEntry(NodeId to, ShardId group, Term term, LogIndex index);
   void FlushRaft();
   // Meanwhile, Raft messages are dropped instead of sent.
   void HoldRaft(bool hold) { holds_raft_ = hold; }
@@ -129,6 +133,7 @@ class PeerLink {
   PeerHandler& handler_;
   FlatMap<NodeId, std::vector<std::string>> raft_out_;
   FlatMap<NodeId, std::vector<std::string>> urgent_out_;
+  FlatMap<NodeId, google::protobuf::RepeatedPtrField<v1::ValidEntries>> valid_out_;
   bool raft_queued_ = false;
   bool corked_ = false;
   bool muted_ = false;

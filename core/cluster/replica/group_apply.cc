@@ -73,6 +73,13 @@ void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
   NoticeRole();
 }
 
+void GroupHost::AnnounceValid(const raft::Entry& entry) {
+  if (!is_leader() || !may_serve_ || options_.tuning.verdict_sample == 0) return;
+  for (const auto& [replica, node] : raft_->config().voters) {
+    if (replica != self_) link_.QueueValidEntry(node, group_, entry.term, entry.index);
+  }
+}
+
 // The load starts in an event of its own, because it may end without waiting for anything.
 void GroupHost::BeginLoad(raft::Entry entry) {
   GRAPHDB_CHECK_SIM(behind_load_.empty() && entry.index == applied_.index.Next());

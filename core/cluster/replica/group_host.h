@@ -37,6 +37,7 @@
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/entry_load.h"
+#include "core/cluster/replica/leader_verdicts.h"
 #include "core/cluster/replica/snapshot_install.h"
 #include "core/cluster/replica/snapshot_sender.h"
 #include "core/cluster/replica/snapshot_stage.h"
@@ -112,6 +113,11 @@ class GroupHost {
   // all replicas may have the same fault. The scrubber takes the finding, and has them compared.
   void NoteContradiction(const absl::Status& finding) const { contradiction_ = finding; }
   absl::Status TakeContradiction() const { return std::exchange(contradiction_, {}); }
+
+  // A leader tells the other voters that this entry is valid (rule T13).
+  void AnnounceValid(const raft::Entry& entry);
+  LeaderVerdicts& verdicts() { return verdicts_; }
+  const LeaderVerdicts& verdicts() const { return verdicts_; }
 
   // The engine holds everything of this group through `through` durably.
   void OnEngineDurable(LogIndex through);
@@ -205,6 +211,7 @@ class GroupHost {
   Burst burst_ = Burst::kNone;
   size_t applied_ops_ = 0;  // of the engine's batches, in this call of Pump
   bool yielding_ = false;
+  LeaderVerdicts verdicts_{options_.tuning.verdict_sample};
   EntryLoad load_{env_, group_};
   bool loading_ = false;
   std::vector<raft::Entry> behind_load_;  // that Raft has handed out already

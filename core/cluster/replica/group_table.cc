@@ -203,6 +203,13 @@ void GroupTable::OnRaftMessage(NodeId from, absl::string_view bytes) {
   if (host != nullptr) host->OnRaftMessage(from, *message);
 }
 
+void GroupTable::OnValidEntries(const v1::ValidEntries& entries) {
+  if (entries.group() >= options_.num_shards) return;
+  if (GroupHost* const host = Find(ShardId(static_cast<uint16_t>(entries.group())))) {
+    host->verdicts().Add(Term(entries.term()), LogIndex(entries.first()), entries.count());
+  }
+}
+
 void GroupTable::OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece) {
   const ShardId group(static_cast<uint16_t>(piece.group()));
   if (!takes_data_ && group != kMetaGroup) return;
@@ -266,7 +273,8 @@ void GroupTable::VisitGroups(bool stepped_alone, absl::FunctionRef<void(const Gr
     const size_t unanswered = shard != nullptr ? shard->unanswered() : meta_host_->unanswered();
     visit({id, host.raft(), host.applied().index,
            shard != nullptr ? nullptr : &meta_host_->oracle(),
-           shard != nullptr ? &shard->leader() : nullptr, unanswered, host.generation()});
+           shard != nullptr ? &shard->leader() : nullptr, unanswered, host.generation(),
+           host.verdicts().disagreements()});
   }
 }
 

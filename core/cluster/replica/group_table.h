@@ -17,6 +17,7 @@
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/peer/identity.h"
 #include "core/cluster/replica/group_host.h"
+#include "core/cluster/replica/log_pacer.h"
 #include "core/cluster/replica/meta_host.h"
 #include "core/cluster/replica/node_beats.h"
 #include "core/cluster/replica/shard_host.h"
@@ -54,6 +55,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
     if (takes_data) spare_bytes_ = options_.min_free_bytes / 16;
   }
   void OnRaftMessage(NodeId from, absl::string_view bytes);
+  void OnValidEntries(const v1::ValidEntries& entries);
   void OnSnapshotPiece(NodeId from, const v1::SnapshotPiece& piece);
   void OnSnapshotAck(NodeId from, const v1::SnapshotAck& ack);
   void OnEngineDurable(ShardId group, LogIndex through);
@@ -88,6 +90,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   // BeatHost
   GroupHost* GroupForMessage(ShardId group, ReplicaId to) override;
   // NodeLogHost
+  bool MayBeginBlock() override { return pacer_.MayBeginBlock(); }
   void FlushAndCompact(raft::NodeLogHost::Done done) override;
   std::vector<raft::Entry> ReadEntries(ShardId shard, LogIndex first, LogIndex last) override;
 
@@ -108,6 +111,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   Router& router_;
   const std::function<void()> on_meta_;
   raft::NodeLog log_;
+  LogPacer pacer_{env_, log_, Duration::Microseconds(options_.tuning.log_pace_us)};
   NodeBeats beats_;
   storage::AdjacencyCache adjacency_;
   storage::NodeCache nodes_;

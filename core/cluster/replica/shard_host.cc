@@ -6,6 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
 #include "core/base/check.h"
+#include "core/base/cover.h"
+#include "core/base/group_text.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/copy_answers.h"
@@ -237,10 +239,13 @@ void ShardHost::Carry(txn::shard_effect::SetTimer&& effect) {
 }
 
 absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
-  absl::StatusOr<shard::ApplyResult> result =
-      machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_);
-  if (!result.ok()) return result.status();
-  result_ = *std::move(result);
+  const LeaderVerdicts::Use verdict = group_.verdicts().Take(entry.term, entry.index);
+  GRAPHDB_ASSIGN_OR_RETURN(
+      result_, machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_,
+                              /*known_valid=*/verdict == LeaderVerdicts::Use::kTrust));
+  if (verdict == LeaderVerdicts::Use::kTrust) GRAPHDB_COVER("cluster.verdict_trusted");
+  if (verdict != LeaderVerdicts::Use::kUnknown && !result_.valid) NoteDisagreement(entry);
+  if (result_.valid || GRAPHDB_MUTANT("rule-T13.announces-only-valid")) group_.AnnounceValid(entry);
   // A planted bug: who follows leaves its own versions for later.
   const bool collects = result_.kind == v1::ShardCommand::kCollect;
   if (collects && !leader_.leading() && GRAPHDB_MUTANT("rule-L5.collect-local")) {
@@ -250,6 +255,16 @@ absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
   nodes_.OnBatch(*batch);
   leader_.OnBatch(*batch);
   return absl::OkStatus();
+}
+
+// The replica keeps its own verdict, and the scrubber has the replicas compared.
+void ShardHost::NoteDisagreement(const raft::Entry& entry) {
+  group_.verdicts().NoteDisagreement(entry.term);
+  env_.log.Log(env::LogLevel::kError, "cluster",
+               absl::StrCat(GroupText(group_.group()), ": this replica refuses log entry ",
+                            entry.index.value(),
+                            ", which its leader has accepted, so one of them is damaged; a scrub "
+                            "will compare the replicas"));
 }
 
 void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {

@@ -75,6 +75,7 @@ class ShardHost final : public StateMachine {
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);
   Task<absl::StatusOr<PreparedLoad>> LoadRun(v1::IngestRun run);
+  void NoteDisagreement(const raft::Entry& entry);
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
   void Carry(txn::shard_effect::ReplyFromWorker&& effect);

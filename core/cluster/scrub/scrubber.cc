@@ -103,6 +103,7 @@ void Scrubber::Tick() {
     Publish(nullptr);
   }
   TakeContradictions();
+  TakeDisagreements();
   ForgetDeletedReplicas();
   RestrictReplicas();
   if (context_.host.draining()) return;
@@ -154,6 +155,13 @@ void Scrubber::TakeContradictions() {
   if (wanted == 0) return;
   NoteRequest(wanted);
   Publish(nullptr);
+}
+
+// Either side of a disagreement may be the damaged one, so it raises no doubt (rule T13).
+void Scrubber::TakeDisagreements() {
+  uint64_t total = 0;
+  groups_.VisitHosts([&](const GroupHost& host) { total += host.verdicts().disagreements(); });
+  if (std::exchange(disagreements_, total) < total) NoteRequest(record_.request() + 1);
 }
 
 void Scrubber::ForgetDeletedReplicas() {

@@ -69,6 +69,7 @@ class Scrubber {
   bool OwesFileCheck() const { return record_.files().request() < record_.request(); }
   void NoteRequest(uint64_t request);
   void TakeContradictions();
+  void TakeDisagreements();
   void ForgetDeletedReplicas();
   void VerifyFiles(uint64_t bytes_per_second, Roster::Saved then);
   void OnVerified(const absl::Status& status, uint64_t request);
@@ -98,6 +99,7 @@ class Scrubber {
   Instant verify_not_before_;
   bool comparing_ = false;
   uint32_t rounds_ = 0;
+  uint64_t disagreements_ = 0;  // of all replicas with their leaders, when last counted
   std::map<ShardId, Retry> retries_;
 };
 

@@ -356,6 +356,11 @@ Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
   if (map.empty() || shard.value() >= map.shards().size()) {
     co_return absl::UnavailableError("this node does not know the shard map yet");
   }
+  // Its small renewals may still arrive, and would keep a turn in which it cannot commit.
+  if (request.has_reserve() && request.reserve().action() != v1::Reserve::RELEASE &&
+      host_.IsCutOff() && !GRAPHDB_MUTANT("rule-H4.cut-off-reserves-nothing")) {
+    co_return absl::UnavailableError("most links of this node lose messages");
+  }
   request.set_shard(shard.value());
   request.set_epoch(map.Entry(shard).epoch.value());
   if (request.has_read() && request.read().read_ts() <= marked_through_ &&

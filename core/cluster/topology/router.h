@@ -55,6 +55,8 @@ class RouterHost {
   virtual bool Hears(NodeId node) const = 0;
   // Whether the link to that node loses messages, although the node is heard.
   virtual bool HasFaultyLink(NodeId node) const { return false; }
+  // Whether that is so for most links of this node.
+  virtual bool IsCutOff() const { return false; }
   virtual bool holds_version() const { return false; }
 };
 

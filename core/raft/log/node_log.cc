@@ -191,7 +191,7 @@ void NodeLog::MaybeWrite() {
   if (!poison_.ok() || in_flight_) return;
   const bool opening = static_cast<bool>(open_done_) && current_ == 0;
   if (waiting_.empty() && !opening && !compaction_due_ && !move_due_) return;
-  WriteData();
+  if (waiting_.empty() || host_.MayBeginBlock()) WriteData();
 }
 
 // Everything that is waiting, up to the block's limit, in one block.

@@ -60,6 +60,8 @@ class NodeLogHost {
   // The log is above its size bound: flush the engine, call Compact for every group, as far
   // as it can let go, through LastToGo (a follower that is too slow gets a snapshot), then `done`.
   virtual void FlushAndCompact(Done done) = 0;
+  // Whether the appends that wait may be written now. If not, the host calls BeginBlock soon.
+  virtual bool MayBeginBlock() { return true; }
   // The entries [first, last] of a group as they were appended. Called inside
   // NodeLog's own methods; must not call back. Fewer or none where the group
   // has other entries there by now: the log then tries again later.
@@ -117,6 +119,9 @@ class NodeLog {
   // after a failure with the error, after Process::Halt was called.
   // REQUIRES: Open is done; entries per group are without gap and follow on.
   void Append(LogBatch batch, Done done);
+
+  // Asks the host again, if appends wait and no block is being written.
+  void BeginBlock() { MaybeWrite(); }
 
   // The group no longer needs entries through `through`: they are applied and
   // the engine reported them durable. At or below the present start: ignored;
