@@ -56,6 +56,7 @@ class BatchLoad final : public env::SortedLoad {
     ended_ = true;
     return absl::OkStatus();
   }
+  const env::KvBatch& batch() const { return batch_; }
   env::KvBatch Take() {
     GRAPHDB_CHECK(ended_) << "the last run of a load was not ended";
     return std::move(batch_);
@@ -72,7 +73,11 @@ class SimEngine : public env::KvEngine {
   // Sees each batch that Write took.
   using WriteListener = std::function<void(ShardId, LogIndex, const env::KvBatch&)>;
   void SetWriteListener(WriteListener listener) { write_listener_ = std::move(listener); }
-  bool flushing() const { return flushes_under_way_ > 0; }
+  virtual bool flushing() const { return flushes_under_way_ > 0; }
+  // A snapshot for an oracle, which has no effect on the node.
+  virtual std::unique_ptr<env::KvReader> Peek() { return Snapshot(); }
+  // Passes the batches that it has accepted on to its store.
+  virtual void Drain() {}
   // While set, reads are those of an oracle: they are not counted and meet no faults.
   virtual void SetWatching(bool watching) const {}
   // Whether a read of this life was told of damage.

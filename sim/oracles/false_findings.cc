@@ -4,9 +4,31 @@
 #include "core/cluster/node/node.h"
 
 namespace graphdb::sim {
+namespace {
+
+MaybeViolation FindDisagreement(World& world) {
+  MaybeViolation violation;
+  for (uint32_t n = 0; n < world.options().nodes; ++n) {
+    const NodeId id(n);
+    Program* const program = world.program(id);
+    if (program == nullptr || program->cluster_node() == nullptr) continue;
+    program->cluster_node()->VisitGroups([&](const cluster::GroupView& view) {
+      if (view.disagreements == 0 || violation) return;
+      violation = Violation{"state-equality",
+                            absl::StrCat(NodeName(id), " refused an entry of shard ",
+                                         view.group.value(), " that its leader had found valid"),
+                            {.nodes = {id}}};
+    });
+  }
+  return violation;
+}
+
+}  // namespace
 
 MaybeViolation FindFalseFinding(World& world) {
   const bool drills = world.options().drill == Drill::kScrub;
+  // Only that drill makes an engine return wrong data.
+  if (auto violation = drills ? std::nullopt : FindDisagreement(world)) return violation;
   if (world.options().knobs.scrub_ms == 0 && !drills) return std::nullopt;
   for (uint32_t n = 0; n < world.options().nodes; ++n) {
     const NodeId id(n);

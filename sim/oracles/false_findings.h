@@ -1,4 +1,5 @@
-// No node may report damage or differing replicas unless the simulator has damaged an engine.
+// No node may report damage or differing replicas, or disagree with a verdict of its leader, unless
+// the simulator has damaged an engine.
 //
 // Deterministic thread only.
 #pragma once

@@ -72,7 +72,7 @@ class ResultWatch::Impl {
   std::shared_ptr<const env::KvReader> TakeSnapshot() {
     const env::KvReader* const engine = world_.engine(NodeOf(world_.loop().running()));
     if (engine == nullptr) return nullptr;
-    return const_cast<SimEngine*>(static_cast<const SimEngine*>(engine))->Snapshot();
+    return const_cast<SimEngine*>(static_cast<const SimEngine*>(engine))->Peek();
   }
 
   void OnServed(const env::KvReader& snapshot, ShardId shard, const v1::ReadRequest& request,

@@ -32,6 +32,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"live-entry-bytes", 128, 1024},
     {"live-pull-records", 8, 32},
     {"live-reply-bytes", 512, 4096},
+    {"busy-log-appends", 1, 3},
     {"cached-records", 1, 8},
     {"cached-series", 2, 16},
     {"bound-scan-keys", 1, 2},

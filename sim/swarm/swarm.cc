@@ -100,6 +100,7 @@ RunOptions DrawSwarmOptions(uint64_t seed) {
     options.lull = Duration::Seconds(1);
     options.duration = options.duration + options.lull;
   }
+  DrawApplying(&options);
   FitAttemptsToSites(&options);
   CompletePlans(&options);
   return WithoutIgnoredOptions(std::move(options));

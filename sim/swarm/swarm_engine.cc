@@ -1,6 +1,7 @@
 #include "sim/swarm/swarm_engine.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <vector>
 
@@ -45,6 +46,15 @@ void DrawEngineFaults(uint64_t seed, RunOptions* options) {
     options->kv.behind_max = Milliseconds(rng, 20, 3'000);
   }
   if (rng.Chance(1, 6)) options->worker_delay_max = Milliseconds(rng, 10, 200);
+}
+
+void DrawApplying(RunOptions* options) {
+  constexpr uint32_t kTableKeys[] = {0, 0, 24, 64, 200, 1'500};
+  constexpr uint32_t kSamples[] = {0, 1, 1, 3, 16, 16};
+  Random rng(StreamSeed(options->seed, "swarm.applying", 0));
+  options->knobs.write_back_keys = kTableKeys[rng.Below(std::size(kTableKeys))];
+  options->knobs.verdict_sample = kSamples[rng.Below(std::size(kSamples))];
+  if (rng.Chance(2, 3)) options->knobs.log_pace_us = 2'000;
 }
 
 // Every site is off in most runs, so that each is tried beside few others.

@@ -7,6 +7,7 @@
 #include "sim/swarm/live_draw.h"
 #include "sim/swarm/migration_draw.h"
 #include "sim/swarm/swarm_draw.h"
+#include "sim/swarm/swarm_engine.h"
 #include "sim/swarm/swarm_members.h"
 
 namespace graphdb::sim {
@@ -19,6 +20,7 @@ void DrawSmallNodes(uint64_t seed, Random& rng, RunOptions* options) {
   options->kv.flush_every_bytes = uint64_t{1} << rng.Between(12, 16);
   options->disk.sync_latency_max = Duration::Microseconds(rng.Between(100, 8'000));
   if (rng.Chance(1, 2)) DrawTuning(seed, options);
+  DrawApplying(options);
 }
 
 uint32_t DrawMs(Random& rng, int64_t low, int64_t high) {

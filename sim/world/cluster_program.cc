@@ -72,6 +72,8 @@ cluster::Tuning TuningOf(const NodeKnobs& knobs) {
   tuning.shard_pages = {knobs.edge_entries_per_look, knobs.records_dropped_max,
                         std::min(tuning.shard_pages.range_entries, knobs.edge_entries_per_look)};
   tuning.follower_apply_ms = knobs.follower_apply_ms;
+  tuning.log_pace_us = knobs.log_pace_us;
+  tuning.verdict_sample = knobs.verdict_sample;
   tuning.inline_read_steps = knobs.inline_read_steps;
   tuning.inline_expression_work = knobs.inline_expression_work;
   tuning.result_backlog_bytes = knobs.result_backlog_bytes;
@@ -225,7 +227,9 @@ class ClusterProgram final : public Program, public RaftReplicas {
 
   void HandleClient(v1::ClientRequest request, Reply reply) override {
     cluster::Backlog backlog = nullptr;
-    if (!request.has_admin()) backlog = UnsteadyReader;
+    // A request that is asked very often, like a commit in many pieces, would never succeed.
+    constexpr uint32_t kUnsteadyAttemptsMax = 8;
+    if (!request.has_admin() && request.attempt() < kUnsteadyAttemptsMax) backlog = UnsteadyReader;
     HandleStream(std::move(request), std::move(reply), std::move(backlog));
   }
 

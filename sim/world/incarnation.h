@@ -4,10 +4,12 @@
 #pragma once
 
 #include <memory>
+#include <utility>
 
 #include "sim/env/sim_cache_files.h"
 #include "sim/env/sim_workers.h"
 #include "sim/world/world.h"
+#include "sim/world/write_back_engine.h"
 
 namespace graphdb::sim {
 
@@ -21,9 +23,9 @@ struct World::Incarnation {
         network(world.fabric_, world.loop_, life),
         streams(world.loop_.seed(), life),
         disk(scheduler, slot.disk_state, streams.Stream("sim.disk", 0), slot.disk_faults),
-        kv(slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults)),
         log(world.trace_, life.actor),
         process(world.loop_, life),
+        kv(OpenEngine(slot, world.options_.knobs.write_back_keys)),
         workers(scheduler, streams.Stream("sim.workers", 0), world.options_.worker_delay_max),
         stores(scheduler, world.bucket(), streams.Stream("sim.bucket", 0)),
         cache_files(slot.saved_cache, slot.disk_faults, workers,
@@ -31,15 +33,22 @@ struct World::Incarnation {
         env{clock,   scheduler, network,           disk,    *kv,         streams, log, process,
             nullptr, &workers,  &world.csv_files_, &stores, &cache_files} {}
 
+  std::unique_ptr<SimEngine> OpenEngine(Slot& slot, size_t write_back_keys) {
+    auto engine = slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults);
+    if (write_back_keys == 0) return engine;
+    return std::make_unique<WriteBackEngine>(std::move(engine), scheduler, process,
+                                             storage::WriteBackLimits{.keys = write_back_keys});
+  }
+
   const Life life;
   SimClock clock;
   SimScheduler scheduler;
   SimNetwork network;
   SimRandomSource streams;
   SimDisk disk;
-  std::unique_ptr<SimEngine> kv;
   SimEventLog log;
   SimProcess process;
+  std::unique_ptr<SimEngine> kv;
   SimWorkers workers;
   SimObjectStores stores;
   SimCacheFiles cache_files;

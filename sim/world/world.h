@@ -111,10 +111,7 @@ class World {
   // Whether a fault has damaged its disk for good. It may not have noticed yet.
   bool Damaged(NodeId node) const { return slots_[node.value()].damage.has_value(); }
   // Plants damage in the node's engine, which counts as corrupted until its folders are emptied.
-  bool Corrupt(NodeId node, Corruption corruption) {
-    incidents_.NoteTampering();
-    return slots_[node.value()].engine_store->Corrupt(std::move(corruption));
-  }
+  bool Corrupt(NodeId node, Corruption corruption);
   bool Corrupted(NodeId node) const { return slots_[node.value()].engine_store->corrupted(); }
   const SimDiskState& disk(NodeId node) const { return slots_[node.value()].disk_state; }
   // The files in the node's Raft folder; empty if it is down. Requires that no device fails.

@@ -44,6 +44,12 @@ void World::PutBack(NodeId node, const Folders& folders) {
   });
 }
 
+bool World::Corrupt(NodeId node, Corruption corruption) {
+  incidents_.NoteTampering();
+  if (Up(node)) slots_[node.value()].live->kv->Drain();
+  return slots_[node.value()].engine_store->Corrupt(std::move(corruption));
+}
+
 void World::EmptyFolders(NodeId node) {
   incidents_.NoteTampering();
   slots_[node.value()].disk_state = SimDiskState();

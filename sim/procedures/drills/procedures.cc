@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sim/procedures/drills/membership_answers.h"
 #include "sim/procedures/drills/stored_graph.h"
@@ -75,6 +76,7 @@ bool IsHealthy(const v1::ClusterStatus& status, const v1::MembershipState& state
   for (const v1::MemberInfo& member : state.nodes()) meta_voters -= member.replicas();
   if (meta_voters != (factor == 0 ? nodes : std::min(nodes, std::max(factor, 5u)))) return false;
   return status.voters() == nodes && status.configured() == nodes && status.preferred_leaders() &&
+         status.health().problems().empty() &&
          absl::c_equal(status.nodes(), state.nodes(), matches);
 }
 
@@ -171,7 +173,12 @@ void CompactLogs(Console& console) {
     const bool up = console.world().Up(node);
     console.world().VisitReplicas(
         node, [&](const ReplicaView& view) { entries_max[node] += view.last.value(); });
-    if (log.node() != NodeName(node) || log.error().empty() != up) return false;
+    if (log.node() != NodeName(node)) return false;
+    // A migration that runs beside the drill may have filled the disk.
+    if (absl::StrContains(log.error(), "no space left")) {
+      return console.world().fault_counts().contains(FaultKindName(FaultKind::kFullDisk));
+    }
+    if (log.error().empty() != up) return false;
     if (!console.repeated() && log.entries_before() > entries_max[node]) return false;
     return !up || (log.bytes_before() > 0 && log.bytes_after() > 0);
   };
