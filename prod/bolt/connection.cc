@@ -98,8 +98,33 @@ Inbox::SessionState Connection::session_state() const {
 // Passes on the messages for which the session has room, and reads on if the inbox has room.
 void Connection::Pump() {
   if (state_ != State::kOpen) return Read();
+  if (decoding_aside_) return;
   pump_on_release_ = true;  // first, so that no concurrent Release is missed
-  std::vector<Received> messages = inbox_.Take(session_state());
+  const Inbox::SessionState session = session_state();
+  const bool decodes = inbox_.has_messages() && session.logged_in &&
+                       session.unreleased_bytes < Inbox::kUnreleasedBytesMax;
+  if (decodes && input_bytes_ > kInlineBytesMax && options_.run_aside) return DecodeAside();
+  PassOn(inbox_.Take(session));
+}
+
+void Connection::DecodeAside() {
+  decoding_aside_ = true;
+  ScheduleKeepAlive();
+  const auto messages = std::make_shared<std::vector<Received>>();
+  options_.run_aside(
+      [this, messages, session = session_state()] { *messages = inbox_.Take(session); },
+      [this, messages, self = shared_from_this()] {
+        decoding_aside_ = false;
+        if (state_ == State::kClosed) return;
+        if (state_ == State::kOpen) PassOn(std::move(*messages));
+        // The session may also have released messages in the meantime.
+        const std::optional<size_t> bytes = std::exchange(read_meanwhile_, std::nullopt);
+        bytes.has_value() ? OnInput(*bytes) : Pump();
+      });
+}
+
+void Connection::PassOn(std::vector<Received> messages) {
+  if (!inbox_.has_messages() && !inbox_.has_partial_message()) input_bytes_ = 0;
   for (const Received& message : messages) unreleased_ += message.bytes;
   const bool full = inbox_.IsFull(session_state());
   if (!full && !inbox_.has_messages()) pump_on_release_ = false;
@@ -116,12 +141,20 @@ void Connection::Read() {
                     [this, self = shared_from_this()](ErrorCode error, size_t bytes) {
                       if (state_ == State::kClosed) return;
                       // A client that has only ended its output still gets the last answer.
-                      if (error)
-                        return state_ == State::kOpen && !inbox_.refused() ? Close() : void();
-                      reading_ = false;
-                      if (state_ == State::kOpen) inbox_.Add({input_.data(), bytes});
-                      Pump();
+                      if (!error) return OnInput(bytes);
+                      if (state_ == State::kOpen && (decoding_aside_ || !inbox_.refused())) Close();
                     });
+}
+
+void Connection::OnInput(size_t bytes) {
+  if (decoding_aside_) {
+    read_meanwhile_ = bytes;
+    return;
+  }
+  reading_ = false;
+  input_bytes_ += bytes;
+  if (state_ == State::kOpen) inbox_.Add({input_.data(), bytes});
+  Pump();
 }
 
 void Connection::Release(size_t bytes) {
@@ -141,8 +174,8 @@ void Connection::Probe() {
 
 // A driver's timeout also runs while it sends a large message.
 bool Connection::HasOpenRequest() const {
-  return state_ == State::kOpen &&
-         (unreleased_ > 0 || inbox_.has_messages() || (logged_in_ && inbox_.has_partial_message()));
+  return state_ == State::kOpen && (decoding_aside_ || unreleased_ > 0 || inbox_.has_messages() ||
+                                    (logged_in_ && inbox_.has_partial_message()));
 }
 
 void Connection::ScheduleKeepAlive() {
@@ -206,7 +239,7 @@ void Connection::BeginClosing() {
 // In a browser, the JavaScript driver fails its open requests only if the WebSocket ends without
 // the closing handshake. So that handshake is reserved for clients that expect the end.
 void Connection::Finish() {
-  if (websocket_ == nullptr || !inbox_.saw_goodbye()) return Close();
+  if (websocket_ == nullptr || decoding_aside_ || !inbox_.saw_goodbye()) return Close();
   state_ = State::kFinishing;
   After(deadline_timer_, SocketStream::kLingerIdle, &Connection::Close);
   websocket_->Close(Then(&Connection::Close));

@@ -6,6 +6,8 @@
 //   2. Without a login, it lives for at most Options::login_timeout.
 //   3. While a request is open, it writes something at least every Options::keep_alive_interval.
 //      A NOOP passes through the event loop first, so a node whose loop hangs is silent.
+//   4. With Options::run_aside, the network thread decodes no more than about kInlineBytesMax at
+//      once. Meanwhile another thread has the Inbox to itself.
 //
 // The public methods may be called on any thread. The events are called on the network thread.
 #pragma once
@@ -17,9 +19,11 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "core/bolt/inbox.h"
 #include "core/bolt/memory.h"
 #include "core/bolt/session.h"
@@ -32,6 +36,7 @@ namespace graphdb::bolt {
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
   static constexpr size_t kUnwrittenBytesMax = 256u << 10;
+  static constexpr size_t kInlineBytesMax = 256u << 10;
   // How often a connection that does not read looks for a disconnect.
   static constexpr std::chrono::milliseconds kProbeInterval{50};
 
@@ -40,6 +45,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::chrono::nanoseconds keep_alive_interval;
     std::chrono::nanoseconds login_timeout;
     std::shared_ptr<MemoryPool> memory = {};  // may be null
+    // Runs `work` on another thread, and then `done` on the network thread. May be null.
+    std::function<void(absl::AnyInvocable<void()> work, absl::AnyInvocable<void()> done)>
+        run_aside = nullptr;
   };
   struct Client {
     Version version;
@@ -87,7 +95,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   Inbox::SessionState session_state() const;
   void Pump();
+  void DecodeAside();
+  void PassOn(std::vector<Received> messages);
   void Read();
+  void OnInput(size_t bytes);
   void Probe();
 
   bool HasOpenRequest() const;
@@ -115,6 +126,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Inbox inbox_;
   bool reading_ = false;  // stays set once the input has ended
   bool probing_ = false;
+  size_t input_bytes_ = 0;  // since the inbox was last empty
+  bool decoding_aside_ = false;
+  std::optional<size_t> read_meanwhile_;  // into `input_`
 
   std::string writing_;
   std::string to_write_;

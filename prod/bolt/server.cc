@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
 #include "prod/bolt/connection.h"
+#include "prod/env/job_thread.h"
 #include "prod/env/os_random.h"
 
 namespace graphdb::bolt {
@@ -116,7 +117,17 @@ class Server::Impl {
       : options_(std::move(options)),
         connection_options_{
             options_.site, std::chrono::nanoseconds(options_.keep_alive_interval.nanoseconds()),
-            std::chrono::nanoseconds(options_.login_timeout.nanoseconds()), options_.memory} {}
+            std::chrono::nanoseconds(options_.login_timeout.nanoseconds()), options_.memory} {
+    if (options_.sockets == nullptr) return;
+    decoder_.emplace();
+    connection_options_.run_aside = [this](prod::JobThread::Job work, prod::JobThread::Job done) {
+      decoder_->Add(
+          [loop = options_.loop, work = std::move(work), done = std::move(done)]() mutable {
+            std::exchange(work, nullptr)();
+            loop->Post("bolt.decoded", std::move(done));
+          });
+    };
+  }
 
   // The end of a session posts handlers, which must be destroyed with this server.
   ~Impl() {
@@ -126,6 +137,7 @@ class Server::Impl {
 
   absl::Status Listen();
   void Stop() {
+    decoder_.reset();
     options_.sockets != nullptr ? options_.sockets->Shutdown() : io_.stop();
     if (thread_.joinable()) thread_.join();
   }
@@ -137,7 +149,7 @@ class Server::Impl {
   Connection::Events EventsOf(uint64_t number);
 
   const Options options_;
-  const Connection::Options connection_options_;
+  Connection::Options connection_options_;
   std::optional<asio::io_context> own_io_;
   asio::io_context& io_ =
       options_.sockets != nullptr ? options_.sockets->context() : own_io_.emplace(1);
@@ -148,6 +160,7 @@ class Server::Impl {
   uint64_t accepted_ = 0;
   size_t open_ = 0;
   std::thread thread_;
+  std::optional<prod::JobThread> decoder_;  // of large messages, if the loop is the network thread
 
   std::map<uint64_t, Client> clients_;  // by number; on the loop
 };

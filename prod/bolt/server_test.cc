@@ -7,6 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <future>
 #include <string>
 #include <thread>
@@ -25,6 +26,17 @@ constexpr int kIntervalMs = 20;
 constexpr int kSilenceMs = 15 * kIntervalMs;
 constexpr int kPatienceMs = 30'000;
 constexpr char kRunHex[] = "b3108178a0a0";
+
+// Notes the thread that has last asked for memory.
+class WatchedPool final : public MemoryPool {
+ public:
+  absl::Status Resize(size_t from, size_t to) override {
+    if (to > from) last_thread = std::this_thread::get_id();
+    return absl::OkStatus();
+  }
+
+  std::atomic<std::thread::id> last_thread;
+};
 
 // The parameter says whether the server has a thread of its own.
 class BoltServerTest : public ::testing::TestWithParam<bool> {
@@ -61,6 +73,7 @@ class BoltServerTest : public ::testing::TestWithParam<bool> {
     };
     options.keep_alive_interval = Duration::Milliseconds(kIntervalMs);
     options.login_timeout = login_timeout;
+    options.memory = pool_;
     server_ = Server::Start(options).value();
     close(reservation);
     thread_ = std::thread([this] { loop_.Run(); });
@@ -90,6 +103,9 @@ class BoltServerTest : public ::testing::TestWithParam<bool> {
   }
   void Succeeds(const char* hex) const {
     Send(hex);
+    ExpectSuccess(hex);
+  }
+  void ExpectSuccess(const char* hex) const {
     Dechunker dechunker;
     for (std::string byte = Read(1); !byte.empty(); byte = Read(1)) {
       absl::string_view input = byte;
@@ -102,10 +118,12 @@ class BoltServerTest : public ::testing::TestWithParam<bool> {
   }
   bool ReadsNoop() const { return Read(2) == std::string(2, '\0'); }
   env::Scheduler& loop() { return loop_; }
+  bool LoopAskedForMemoryLast() const { return pool_->last_thread == thread_.get_id(); }
 
  private:
   prod::SystemClock clock_;
   prod::QueueLoop loop_{&clock_, GetParam()};
+  const std::shared_ptr<WatchedPool> pool_ = std::make_shared<WatchedPool>();
   std::unique_ptr<Server> server_;
   std::thread thread_;
   const int socket_ = socket(AF_INET, SOCK_STREAM, 0);
@@ -134,6 +152,20 @@ TEST_P(BoltServerTest, AServerWhoseLoopHangsIsSilent) {
   EXPECT_FALSE(HasInput(kSilenceMs));
   resume.set_value();
   EXPECT_TRUE(ReadsNoop());
+}
+
+TEST_P(BoltServerTest, ALargeMessageIsNotDecodedOnTheLoopAndKeepsItsPlace) {
+  LogIn(Duration::Seconds(30));
+  // BEGIN with metadata of two million small integers, and then ROLLBACK.
+  const std::string begin = absl::HexStringToBytes("b111a18b") + "tx_metadata" +
+                            absl::HexStringToBytes("a18161d600200000") + std::string(2 << 20, '\1');
+  std::string bytes;
+  AppendChunked(begin, &bytes);
+  AppendChunked(absl::HexStringToBytes("b013"), &bytes);
+  SendBytes(bytes);
+  ExpectSuccess("BEGIN");
+  ExpectSuccess("ROLLBACK");
+  EXPECT_FALSE(LoopAskedForMemoryLast());
 }
 
 TEST_P(BoltServerTest, TheTimeForALoginStartsAgainAfterLogOff) {
