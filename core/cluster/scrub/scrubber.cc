@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
 #include "core/base/group_text.h"
+#include "core/base/mutant.h"
 #include "core/cluster/scrub/cache_blocks.h"
 #include "core/cluster/scrub/comparison.h"
 
@@ -159,6 +160,7 @@ void Scrubber::TakeContradictions() {
 
 // Either side of a disagreement may be the damaged one, so it raises no doubt (rule T13).
 void Scrubber::TakeDisagreements() {
+  if (GRAPHDB_MUTANT("rule-T13.disagreement-starts-a-scrub")) return;
   uint64_t total = 0;
   groups_.VisitHosts([&](const GroupHost& host) { total += host.verdicts().disagreements(); });
   if (std::exchange(disagreements_, total) < total) NoteRequest(record_.request() + 1);

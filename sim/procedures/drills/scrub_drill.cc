@@ -19,6 +19,7 @@
 #include "core/storage/element_keys.h"
 #include "sim/model/snapshot_graph.h"
 #include "sim/procedures/drills/drills.h"
+#include "sim/procedures/drills/full_scrub.h"
 #include "sim/procedures/drills/health_oracle.h"
 #include "sim/procedures/drills/procedures.h"
 #include "sim/procedures/drills/stored_graph.h"
@@ -29,46 +30,6 @@ namespace {
 constexpr char kMarkedLabel[] = "Scrubbed";
 constexpr char kMarkedValue[] = "intact-";  // followed by one digit
 constexpr size_t kMarkedNodes = 9;
-
-// The scrub has ended, and every running node has taken part in it.
-v1::ScrubReport ScrubFully(Console& console) {
-  console.Note("cluster scrub start");
-  v1::ScrubReport report;
-  bool start = true;
-  console.Eventually([&]() -> MaybeViolation {
-    const char* const command = start ? "scrub { start: true }" : "scrub {}";
-    report = console.Insist(AdminCommand(command)).admin().scrub();
-    start = !report.running();
-    if (report.running()) return Violation{"", "the scrub has not ended: " + report.DebugString()};
-    for (const NodeId node : console.nodes()) {
-      // A node with a bad checksum may keep stopping.
-      const auto i = static_cast<int>(node.value());
-      if (!console.ok() || !console.world().Up(node) ||
-          !report.nodes(i).record().damage().files().empty()) {
-        continue;
-      }
-      for (const v1::ReplicaCheck& check : report.groups()) {
-        if (check.ended_unix_ms() != 0 && !absl::c_linear_search(check.missing(), NodeName(node)))
-          continue;
-        return Violation{"", "a scrub leaves out a running node: " + check.ShortDebugString()};
-      }
-    }
-    return std::nullopt;
-  });
-  return report;
-}
-
-void ExpectAllEqual(Console& console) {
-  const v1::ScrubReport report = ScrubFully(console);
-  const auto is_clean = [](const v1::NodeScrub& node) { return node.finding().empty(); };
-  const auto agrees = [&](const v1::ReplicaCheck& check) {
-    return static_cast<size_t>(check.equal_size()) == console.nodes().size() && check.keys() > 0;
-  };
-  console.Expect(absl::c_all_of(report.nodes(), is_clean) &&
-                     absl::c_all_of(report.groups(), agrees) &&
-                     static_cast<uint32_t>(report.groups_size()) == console.shards() + 1,
-                 "a scrub does not find all replicas equal: " + report.ShortDebugString());
-}
 
 class DamageDrill {
  public:
@@ -236,6 +197,31 @@ class DamageDrill {
     });
   }
 
+  // A follower that lacks a node refuses a relationship to it, which its leader has accepted. It
+  // then has the replicas compared without a request (rule T13).
+  void ExpectScrubAfterDisagreement(NodeId victim) {
+    console_.Note("relate the nodes that a follower lacks");
+    console_.Reboot(victim);  // it has cached them
+    console_.RunFor(Duration::Seconds(1));
+    console_.Call(
+        console_.DrawGateway(),
+        CypherCommand(absl::StrCat("MATCH (n:", kMarkedLabel, ") CREATE (n)-[:Scrubbed]->(n)")));
+    console_.RunFor(Duration::Milliseconds(500));
+    console_.Eventually([&]() -> MaybeViolation {
+      Program* const program = world_.program(victim);
+      if (program == nullptr) return std::nullopt;
+      uint64_t disagreements = 0;
+      program->cluster_node()->VisitGroups(
+          [&](const cluster::GroupView& view) { disagreements += view.disagreements; });
+      if (disagreements == 0) return std::nullopt;
+      GRAPHDB_COVER("drill.damage_refuses_entry");
+      if (program->cluster_node()->scrub().record().damage().ByteSizeLong() != 0) {
+        return std::nullopt;
+      }
+      return Violation{"", "a replica that refuses an entry is not compared", {.nodes = {victim}}};
+    });
+  }
+
   // With one of three nodes down, a comparison cannot judge a replica that was found to differ.
   void ExpectBlameWithoutVerdict(NodeId victim) {
     console_.Note("scrub while an intact node is down");
@@ -329,12 +315,16 @@ class DamageDrill {
   // ---- the cases ----
 
   void DamageAndHealOne() {
-    const NodeId victim = console_.rng().Chance(1, 2) ? world_.LeaderOf(shard_).value_or(NodeId(0))
-                                                      : console_.DrawNode();
+    const NodeId leader = world_.LeaderOf(shard_).value_or(NodeId(0));
+    const bool diverges = world_.options().knobs.verdict_sample == 1 && console_.rng().Chance(1, 2);
+    const NodeId victim = diverges                      ? console_.Pick(console_.AllBut(leader))
+                          : console_.rng().Chance(1, 2) ? leader
+                                                        : console_.DrawNode();
     const StoreId store = StoreOf(victim);
-    const auto harm = static_cast<Harm>(console_.rng().Below(4));
+    const Harm harm = diverges ? Harm::kOmit : static_cast<Harm>(console_.rng().Below(4));
     console_.SetGateways(console_.AllBut(victim));
-    Plant(victim, harm, harm == Harm::kUnreadable || console_.rng().Chance(1, 3));
+    Plant(victim, harm, harm == Harm::kUnreadable || (!diverges && console_.rng().Chance(1, 3)));
+    if (diverges) ExpectScrubAfterDisagreement(victim);
     // Before a scrub, nothing can tell an altered value from a true one.
     if (harm != Harm::kAlter) ExpectExactSnapshotOrError();
     if (harm == Harm::kAlter) CountIntactThrough(console_.DrawGateway());
