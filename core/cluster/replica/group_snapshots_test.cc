@@ -47,8 +47,18 @@ class SnapshotReceiver final : StandingEnv, BeatHost {
   }
   void EndLoad() { machine_.prepared.Resolve(); }
 
-  // The only piece of a transfer.
-  void Receive(uint64_t transfer) {
+  // Commits all entries that the snapshot covers.
+  void CatchUp() {
+    raft::Message append = FromLeader(raft::MessageType::kAppend);
+    for (uint64_t index = 1; index <= kIndex; ++index) {
+      append.entries.push_back({Term(1), LogIndex(index), raft::EntryKind::kNormal, "x"});
+    }
+    append.commit = LogIndex(kIndex);
+    host_.OnRaftMessage(NodeId(1), append);
+  }
+
+  // The first piece of a transfer.
+  void Receive(uint64_t transfer, bool is_last = true) {
     raft::Message header = FromLeader(raft::MessageType::kSnapshot);
     header.snapshot = raft::SnapshotMeta{LogIndex(kIndex), Term(1), {}};
     header.snapshot->config.voters = {{kSelf, NodeId(0)}, {kLeader, NodeId(1)}};
@@ -58,7 +68,7 @@ class SnapshotReceiver final : StandingEnv, BeatHost {
     raft::EncodeMessage(header, piece.mutable_meta());
     PutStagedPair(piece.mutable_data(), "key", "value");
     piece.set_crc32c(Crc32c(piece.data()));
-    piece.set_last(true);
+    piece.set_last(is_last);
     host_.OnSnapshotPiece(NodeId(1), piece, /*compresses=*/false);
   }
 
@@ -67,6 +77,12 @@ class SnapshotReceiver final : StandingEnv, BeatHost {
       disk_.Pump();
       timers_.RunFor(options_.heartbeat);
     }
+  }
+
+  void Wait(Duration time) {
+    Settle();
+    timers_.RunFor(time);
+    Settle();
   }
 
   bool installed() const {
@@ -137,6 +153,19 @@ TEST(GroupSnapshotsTest, TheEndOfAnEarlierStageDoesNotEndALaterOneOfTheSameTrans
     receiver.Settle();
     EXPECT_TRUE(!goes_on || receiver.staged_files() == 0);
     return goes_on;
+  }));
+}
+
+TEST(GroupSnapshotsTest, AnIncompleteSnapshotIsGivenUpOnceTheLogHasCaughtUp) {
+  EXPECT_TRUE(HoldsAndIsGuarded("rule-L6.drops-useless-stage", [] {
+    SnapshotReceiver receiver;
+    receiver.Receive(1, /*is_last=*/false);
+    receiver.Wait(Duration::Seconds(1));
+    EXPECT_TRUE(receiver.receives());
+    receiver.EndLoad();
+    receiver.CatchUp();
+    receiver.Wait(Duration::Seconds(1));
+    return !receiver.receives() && receiver.staged_files() == 0;
   }));
 }
 
