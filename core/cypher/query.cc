@@ -14,6 +14,7 @@
 #include "core/cypher/parser/ast.h"
 #include "core/cypher/parser/parser.h"
 #include "core/cypher/planner/planner.h"
+#include "core/cypher/planner/point_write.h"
 #include "core/cypher/runtime/execution.h"
 #include "core/cypher/runtime/operator.h"
 
@@ -91,8 +92,10 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
                                                     const PrepareOptions& options) {
   auto plan = std::make_shared<Plan>();
   GRAPHDB_ASSIGN_OR_RETURN(plan->statement_, Parse(text, options.limits, FunctionExpansion));
+  plan->written_node_ = NodeOfPointWrite(*plan->statement_);
   GRAPHDB_ASSIGN_OR_RETURN(const Analysis analysis,
                            Analyze(*plan->statement_, options.limits, options.procedures));
+  if (analysis.graph_reads > 1 || analysis.calls_builtin) plan->written_node_.reset();
   PrepareOptions planning = options;
   if (absl::StartsWith(text, kPlainPlanHint)) planning.optimize = false;
   plan->may_use_image_ = planning.optimize && analysis.uses_graph && !analysis.writes &&

@@ -83,6 +83,9 @@ void AddWork(const Sample& sample, Families* out) {
   out->Counter("graphdb_requests_stopped_total",
                "Requests stopped by a timeout, a disconnect or TERMINATE TRANSACTION",
                static_cast<double>(sample.statements_stopped));
+  out->Counter("graphdb_writes_forwarded_total",
+               "Writes of this node's clients that the leader of their shard has run",
+               static_cast<double>(sample.writes_forwarded));
   out->Counter("graphdb_slow_statements_total",
                "Statements that took at least query.slow_threshold",
                static_cast<double>(sample.slow_statements));

@@ -53,6 +53,7 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->memory_budget_bytes = work.memory_budget_bytes;
   sample->memory_refusals = work.memory_refusals_total;
   sample->statements_stopped = work.stopped_total;
+  sample->writes_forwarded = work.forwarded_total;
   sample->slow_statements = work.slow_total;
   sample->conflicts = work.conflicts_total;
   sample->reservations = work.reservations_total;

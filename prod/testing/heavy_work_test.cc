@@ -10,7 +10,6 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "httplib.h"
 #include "prod/rpc/errors.h"
 #include "prod/testing/counting_clients.h"
 #include "prod/testing/fresh_folder.h"
@@ -58,10 +57,9 @@ class HeavyWorkTest : public ::testing::Test {
   }
 
   double Metric(const std::string& name, int node = 0) {
-    const httplib::Result page = httplib::Client(cluster_->metrics_address(node)).Get("/metrics");
-    const size_t at = page ? page->body.find("\n" + name + " ") : std::string::npos;
-    EXPECT_NE(at, std::string::npos) << name;
-    return at == std::string::npos ? -1 : std::stod(page->body.substr(at + name.size() + 2, 30));
+    const std::optional<double> value = cluster_->Metric(node, name);
+    EXPECT_TRUE(value.has_value()) << name;
+    return value.value_or(-1);
   }
   double PeakResidentBytes() {
     const std::string status =

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/base/check.h"
+#include "httplib.h"
 #include "prod/cli/commands/cluster.h"
 #include "prod/client/grpc_transport.h"
 
@@ -122,6 +123,13 @@ absl::Status TestCluster::WaitHealthy(Duration timeout) {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   return absl::DeadlineExceededError(absl::StrCat("not healthy; last seen:\n", last));
+}
+
+std::optional<double> TestCluster::Metric(int node, const std::string& name) const {
+  const httplib::Result page = httplib::Client(metrics_address(node)).Get("/metrics");
+  const size_t at = page ? page->body.find("\n" + name + " ") : std::string::npos;
+  if (at == std::string::npos) return std::nullopt;
+  return std::stod(page->body.substr(at + name.size() + 2, 30));
 }
 
 }  // namespace graphdb::prod

@@ -51,6 +51,8 @@ class TestCluster {
   // Every node healthy and every group at its preferred leader.
   absl::Status WaitHealthy(Duration timeout);
   absl::StatusOr<v1::ClusterStatus> Status();
+  // Of a metric without labels. Unset if the node does not show it.
+  std::optional<double> Metric(int node, const std::string& name) const;
 
   std::string name(int node) const;
   std::string config_file(int node) const;

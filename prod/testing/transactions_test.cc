@@ -81,6 +81,41 @@ TEST_F(TransactionsTest, ReadThenWriteLosesNoUpdateWhileANodeIsKilled) {
   EXPECT_EQ(Number("MATCH (t:Tally) RETURN t.v", 1), 60);
 }
 
+TEST_F(TransactionsTest, ForwardedIncrementsCountOnceWhileTheirLeaderIsKilled) {
+  constexpr int kKeys = 12;
+  ASSERT_NO_FATAL_FAILURE(Start(3));
+  client::Client client = ClientOf(1);
+  ASSERT_EQ(
+      client.Query("CREATE CONSTRAINT FOR (c:Counter) REQUIRE c.k IS UNIQUE", {}, false).status(),
+      absl::OkStatus());
+  int rounds = 0;
+  const auto increment_all = [&] {
+    ++rounds;
+    for (int key = 0; key < kKeys; ++key) {
+      const auto result = client.Query("MERGE (c:Counter {k: " + std::to_string(key) +
+                                           "}) SET c.v = coalesce(c.v, 0) + 1 RETURN c.v",
+                                       {}, false);
+      ASSERT_EQ(result.status(), absl::OkStatus());
+      ASSERT_EQ(result->rows.at(0).values(0).int_value(), rounds);
+    }
+  };
+  while (cluster_->Metric(1, "graphdb_writes_forwarded_total") < 2 * kKeys) {
+    ASSERT_LT(rounds, 2'000) << "no write is forwarded";
+    ASSERT_NO_FATAL_FAILURE(increment_all());
+  }
+  // A result that is too large to be kept for a retry arrives nevertheless.
+  for (int key = 0; key < kKeys; ++key) {
+    const auto large = client.Query(
+        "MATCH (c:Counter {k: " + std::to_string(key) + "}) SET c.w = 1 RETURN range(1, 700000)",
+        {}, false);
+    ASSERT_EQ(large.status(), absl::OkStatus());
+    ASSERT_EQ(large->rows.at(0).values(0).list_value().items_size(), 700'000);
+  }
+  const std::jthread killer([this] { cluster_->Kill(0); });
+  for (int round = 0; round < 10; ++round) ASSERT_NO_FATAL_FAILURE(increment_all());
+  EXPECT_EQ(Number("MATCH (c:Counter) RETURN sum(c.v)", 2), kKeys * rounds);
+}
+
 TEST_F(TransactionsTest, ContendedIncrementsAllCommit) {
   constexpr int kClients = 24;
   ASSERT_NO_FATAL_FAILURE(Start(3));

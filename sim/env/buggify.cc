@@ -46,6 +46,8 @@ constexpr const char* kSites[] = {
     "schema.scan_ignores_clients",
     "schema.step_is_slow",
     "shard.oracle_busy",
+    "statement.forwarded_answer_lost",
+    "statement.write_not_forwarded",
     "storage.adjacency_cleared",
     "storage.adjacency_forgotten",
     "txn.answer_lost",

@@ -97,6 +97,7 @@ struct WorkStats {
   uint64_t memory_refusals_total = 0;
   uint64_t stopped_total = 0;  // by a timeout, a disconnect or TERMINATE TRANSACTION
   uint64_t slow_total = 0;
+  uint64_t forwarded_total = 0;  // writes that the leader of their shard has run (rule T14)
   // As in txn::ContentionStats.
   uint64_t conflicts_total = 0;
   uint64_t reservations_total = 0;

@@ -452,6 +452,7 @@ void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witne
     reply({.body = answer.SerializeAsString()});
   };
   if (request.has_statements()) return finish(gateway_.Serve(request.statements()));
+  if (request.has_write()) return gateway_.Serve(request.write(), ready(), std::move(finish));
   if (request.has_scrub()) return scrubber_.Serve(request.scrub(), std::move(finish));
   admin_.Serve(std::move(request), std::move(finish));
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/mutant.h"
 #include "core/cluster/control/catalog_cache.h"
 #include "core/cluster/read_cache/image_cache.h"
 #include "core/cluster/statement/driving_reads.h"
@@ -11,6 +12,7 @@
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
 #include "core/cluster/statement/server_info.h"
+#include "core/cluster/statement/write_forwarder.h"
 #include "core/cypher/value/error.h"
 #include "core/txn/leader/shard_leader.h"
 
@@ -20,6 +22,8 @@ namespace {
 
 using statement::PlanOr;
 using statement::RunRequestOf;
+
+constexpr size_t kForwardedAnswerBytesMax = 4u << 20;
 
 txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   const Tuning& tuning = options.tuning;
@@ -40,20 +44,28 @@ txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   return limits;
 }
 
-// Only the primary of a live migration can settle the earlier attempts of a retry.
-v1::ErrorReason RedirectReason(bool may_write, bool retry) {
-  if (!may_write) return v1::NOT_LEADER;
-  return retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
-}
-
 statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may_write, Reply reply,
                                       Backlog backlog) {
-  const v1::ErrorReason redirected = RedirectReason(may_write, request.retry());
-  Reply explained = [reply = std::move(reply), redirected](v1::ClientResponse response) mutable {
-    if (response.error().has_redirect()) response.mutable_error()->set_reason(redirected);
-    reply(std::move(response));
+  return {std::move(reply), std::move(backlog), may_write, request.retry()};
+}
+
+// Gathers the responses to a forwarded write. Only a statement that has written nothing can have
+// more than txn.result_bytes_max; the sender then runs it again.
+Reply ReplyToForwarder(Gateway::ReplyToNode done) {
+  return [done = std::move(done), answer = v1::NodeResponse(),
+          bytes = size_t{0}](const v1::ClientResponse& response) mutable {
+    v1::ForwardedAnswer& write = *answer.mutable_write();
+    bytes += response.ByteSizeLong();
+    if (bytes <= kForwardedAnswerBytesMax) write.add_responses(response.SerializeAsString());
+    if (!response.last()) return;
+    const v1::ErrorInfo& error = response.error();
+    if (error.code() != 0 || bytes > kForwardedAnswerBytesMax) write.clear_responses();
+    const bool is_in_doubt =
+        error.reason() == v1::OUTCOME_UNKNOWN || error.reason() == v1::PARTIALLY_APPLIED;
+    write.set_no_effect(error.code() != 0 &&
+                        (!is_in_doubt || GRAPHDB_MUTANT("rule-T14.reports-doubt")));
+    done(answer);
   };
-  return {std::move(explained), std::move(backlog), may_write, request.retry()};
 }
 
 }  // namespace
@@ -72,7 +84,8 @@ Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& sh
           shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
       known_names_(std::make_unique<statement::KnownNames>(transactions_)),
       services_(std::make_unique<statement::Services>(statement::Services{
-          transactions_, *driving_, registry_->memory_queue(), *known_names_, env.csv_files})) {}
+          transactions_, *driving_, registry_->memory_queue(), *known_names_, env.csv_files})),
+      tickets_(env.random.Stream("statement.tickets", 0)) {}
 
 Gateway::~Gateway() = default;
 
@@ -82,12 +95,14 @@ void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_sc
   make_schema_commands_ = make_schema_commands;
   catalog_ = std::make_unique<control::CatalogCache>(cluster);
   images_ = std::make_unique<read_cache::ImageCache>(cluster, transactions_, *catalog_);
+  forwarder_ = std::make_unique<statement::WriteForwarder>(cluster, transactions_);
 }
 
 void Gateway::Tick() {
   transactions_.Tick();
   driving_->Tick();
   if (images_ != nullptr) images_->Tick();
+  if (forwarder_ != nullptr) forwarder_->Tick();
 }
 
 PlanOr Gateway::PlanFor(absl::string_view text, const image::GraphImage& image) {
@@ -128,6 +143,7 @@ WorkStats Gateway::work() const {
   stats.reservations_total = contention.reservations_total;
   stats.waiting_for_turn = contention.waiting;
   stats.waited_for_turn_ns_total = contention.waited_ns_total;
+  if (forwarder_ != nullptr) stats.forwarded_total = forwarder_->forwarded_total();
   if (images_ != nullptr) images_->AddStats(&stats);
   return stats;
 }
@@ -136,6 +152,32 @@ v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
   v1::NodeResponse response;
   *response.mutable_statements() = registry_->Serve(request);
   return response;
+}
+
+void Gateway::Serve(const v1::ForwardedWrite& write, bool is_ready, ReplyToNode done) {
+  const NodeId sender(write.sender());
+  v1::NodeResponse refusal;
+  v1::ForwardedAnswer& answer = *refusal.mutable_write();
+  if (sender.value() >= options_.peers.size()) return done(refusal);
+  if (write.ticket() == 0) {
+    answer.set_ticket(tickets_.Issue(sender));
+    return done(refusal);
+  }
+  if (!tickets_.Admit(sender, write.ticket(), write.number()) &&
+      !GRAPHDB_MUTANT("rule-T14.runs-once")) {
+    return done(refusal);
+  }
+  // Half of the requests in flight are left to the node's own clients.
+  v1::ClientRequest request;
+  if (!is_ready || running() >= kRequestsInFlightMax / 2 ||
+      !request.ParseFromString(write.request()) || (!request.has_batch() && !request.has_query())) {
+    answer.set_no_effect(true);
+    return done(refusal);
+  }
+  request.set_timeout_ms(write.timeout_ms());
+  Origin origin{.reply = ReplyToForwarder(std::move(done)), .forwarded_as = write.name()};
+  if (request.has_batch()) return RunBatch(std::move(request), std::move(origin));
+  RunStatement(std::move(request), std::move(origin));
 }
 
 bool Gateway::OnlyReads(const v1::ClientRequest& request) {
@@ -175,10 +217,12 @@ void Gateway::Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::
                                      " requests are being worked on; try again")));
     return;
   }
-  if (request.has_batch())
-    return RunBatch(std::move(request), std::move(reply), std::move(backlog));
+  if (request.has_batch()) {
+    return RunBatch(std::move(request), {std::move(reply), std::move(backlog)});
+  }
   if (request.has_query()) {
-    return RunStatement(std::move(request), std::move(reply), std::move(backlog), std::move(user));
+    return RunStatement(std::move(request),
+                        {std::move(reply), std::move(backlog), std::move(user)});
   }
   if (request.has_begin()) {
     return Begin(std::move(request), std::move(reply), std::move(backlog), std::move(user));
@@ -213,10 +257,12 @@ void Gateway::Commit(v1::ClientRequest request, Reply reply) {
                    });
 }
 
-void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) {
-  auto client =
-      ClientOf(request, !txn::OnlyReads(request.batch()), std::move(reply), std::move(backlog));
-  auto run = [this](statement::Statement& statement, v1::ClientRequest admitted) {
+void Gateway::RunBatch(v1::ClientRequest request, Origin origin) {
+  auto client = ClientOf(request, !txn::OnlyReads(request.batch()), std::move(origin.reply),
+                         std::move(origin.backlog));
+  client.forwarded_as = std::move(origin.forwarded_as);
+  statement::Registry::Run run = [this](statement::Statement& statement,
+                                        v1::ClientRequest admitted) {
     if (admitted.has_transaction()) {
       const uint64_t shape = statement::ShapeOfBatch(admitted.batch());
       auto step = [this, batch = std::move(*admitted.mutable_batch())](
@@ -231,6 +277,9 @@ void Gateway::RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog) 
     };
     return txn::ExecuteBatch(transactions_, std::move(admitted), awaited, statement.control());
   };
+  if (forwarder_ != nullptr && !client.forwarded_as.has_value()) {
+    run = forwarder_->PreferLeader(request, nullptr, std::move(run));
+  }
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 
@@ -265,16 +314,21 @@ statement::Query Gateway::Admit(statement::Statement& statement, v1::ClientReque
   return query;
 }
 
-void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog,
-                           std::string user) {
+void Gateway::RunStatement(v1::ClientRequest request, Origin origin) {
   PlanOr plan = PlanOf(request.query());
-  auto client =
-      ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(reply), std::move(backlog));
-  client.user = user;
+  auto client = ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(origin.reply),
+                         std::move(origin.backlog));
+  client.user = origin.user;
+  client.forwarded_as = std::move(origin.forwarded_as);
   client.in_batches = plan.ok() && (*plan)->has_inner_transactions() && !request.has_transaction();
   client.wants_progress = request.query().report_progress();
-  auto run = [this, plan = std::move(plan), user = std::move(user)](
-                 statement::Statement& statement, v1::ClientRequest admitted) mutable {
+  std::shared_ptr<const cypher::Plan> to_forward;
+  if (forwarder_ != nullptr && client.may_write && !client.forwarded_as.has_value()) {
+    to_forward = *plan;
+  }
+  statement::Registry::Run run = [this, plan = std::move(plan), user = std::move(origin.user)](
+                                     statement::Statement& statement,
+                                     v1::ClientRequest admitted) mutable {
     statement::Query query =
         Admit(statement, std::move(admitted), std::move(plan), std::move(user));
     if (!query.request.has_transaction()) return RunQuery(statement, std::move(query), nullptr);
@@ -285,6 +339,9 @@ void Gateway::RunStatement(v1::ClientRequest request, Reply reply, Backlog backl
     };
     return open_->RunStep(statement, std::move(ref), shape, std::move(step));
   };
+  if (to_forward != nullptr) {
+    run = forwarder_->PreferLeader(request, std::move(to_forward), std::move(run));
+  }
   registry_->Start(std::move(request), std::move(client), std::move(run));
 }
 

@@ -14,12 +14,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/api/statement_listener.h"
+#include "core/cluster/statement/forwarding_tickets.h"
 #include "core/cypher/api/plan_cache.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/env/env.h"
@@ -46,6 +48,7 @@ struct Query;
 class Registry;
 struct Services;
 class Statement;
+class WriteForwarder;
 }  // namespace statement
 
 class Gateway {
@@ -53,6 +56,7 @@ class Gateway {
   // Returns what runs one request's CREATE, DROP or SHOW of indexes and constraints.
   using MakeSchemaCommands = std::unique_ptr<cypher::SchemaCommands> (*)(const control::Context&,
                                                                          txn::RunRequest);
+  using ReplyToNode = absl::AnyInvocable<void(const v1::NodeResponse&)>;
 
   Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
   ~Gateway();
@@ -63,6 +67,8 @@ class Gateway {
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
            std::string user = {});
   v1::NodeResponse Serve(const v1::StatementsRequest& request);
+  // Runs a write for another node, which has checked the client's rights (rule T14).
+  void Serve(const v1::ForwardedWrite& write, bool is_ready, ReplyToNode done);
   // Whether it is a read that another database with the same graph could answer. False also for a
   // statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
@@ -81,14 +87,21 @@ class Gateway {
   txn::TransactionManager& transactions() { return transactions_; }
 
  private:
+  struct Origin {
+    Reply reply;
+    Backlog backlog = nullptr;
+    std::string user = {};
+    std::optional<std::string> forwarded_as = {};  // as in Statement::Client
+  };
+
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const v1::QueryRequest& query);
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanFor(absl::string_view text,
                                                               const image::GraphImage& image);
   statement::Query Admit(statement::Statement& statement, v1::ClientRequest request,
                          absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan,
                          std::string user);
-  void RunBatch(v1::ClientRequest request, Reply reply, Backlog backlog);
-  void RunStatement(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
+  void RunBatch(v1::ClientRequest request, Origin origin);
+  void RunStatement(v1::ClientRequest request, Origin origin);
   void Begin(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Commit(v1::ClientRequest request, Reply reply);
 
@@ -102,10 +115,12 @@ class Gateway {
   const std::unique_ptr<statement::DrivingReads> driving_;
   const std::unique_ptr<statement::KnownNames> known_names_;
   const std::unique_ptr<const statement::Services> services_;
+  statement::ForwardingTickets tickets_;
   const control::Context* cluster_ = nullptr;
   MakeSchemaCommands make_schema_commands_ = nullptr;
   std::unique_ptr<control::CatalogCache> catalog_;
   std::unique_ptr<read_cache::ImageCache> images_;
+  std::unique_ptr<statement::WriteForwarder> forwarder_;
   uint64_t statements_ = 0;
   StatementListener statement_listener_;  // may be null
 };

@@ -84,11 +84,14 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   }
   const uint64_t encoded_bytes = request.ByteSizeLong();  // also caches the sizes of its parts
   client.query_bytes = static_cast<size_t>(request.query().GetCachedSize());
+  const std::optional<std::string> forwarded_as = client.forwarded_as;
   const auto entry = std::make_shared<Entry>(env_, budget_, gate_, options_, std::move(client));
-  entry->is_query = request.has_query();
+  entry->is_query = request.has_query() && !forwarded_as.has_value();
   entry->is_begin = request.has_begin();
   entry->started = env_.clock.Monotonic();
-  if (entry->statement.may_write()) entry->statement.control()->contention.name = IdOf(*entry);
+  if (entry->statement.may_write()) {
+    entry->statement.control()->contention.name = forwarded_as ? *forwarded_as : IdOf(*entry);
+  }
   ArmTimeout(entry, request);
   entry->is_huge = request.has_query() && encoded_bytes > kPlainRequestBytesMax;
   entry->request_bytes = MemoryOfRequest(request, encoded_bytes);
@@ -198,7 +201,7 @@ void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
   totals_.memory_bytes_peak = std::max(totals_.memory_bytes_peak, memory.node_peak());
   if (statement.has_spilled()) ++totals_.spilled_total;
   if (memory.refused()) ++totals_.memory_refusals_total;
-  if (statement.outcome().has_value()) ++totals_.stopped_total;
+  if (statement.outcome().has_value() && !statement.is_forwarded()) ++totals_.stopped_total;
   if (response.error().reason() == v1::UNAVAILABLE_SHARD && memory.crowded_out()) {
     response.mutable_error()->set_error_type("MemoryInUse");
   }

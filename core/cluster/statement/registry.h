@@ -58,7 +58,7 @@ class Registry {
         : statement(env, budget, gate, options, std::move(client)) {}
 
     Statement statement;
-    bool is_query = false;
+    bool is_query = false;  // of a client of this node
     bool is_begin = false;
     bool is_huge = false;  // its message may hold memory of the budget even while it waits
     bool admitted = false;

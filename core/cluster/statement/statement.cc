@@ -17,6 +17,12 @@ namespace {
 constexpr Duration kProgressReportPeriod = Duration::Seconds(1);
 constexpr Duration kHeavyWork = Duration::Milliseconds(5);
 
+// Only the primary of a live migration can settle the earlier attempts of a retry.
+v1::ErrorReason RedirectReason(const Statement::Client& client) {
+  if (!client.may_write) return v1::NOT_LEADER;
+  return client.retry ? v1::OUTCOME_UNKNOWN : v1::WRITES_DISABLED;
+}
+
 }  // namespace
 
 Statement::Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate,
@@ -24,6 +30,7 @@ Statement::Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate,
     : env_(env), gate_(gate), options_(options), client_(std::move(client)), memory_(budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
+  control_->needs_kept_result = is_forwarded();
   batches_.set_incomplete(client_.retry);
 }
 
@@ -173,6 +180,9 @@ void Statement::Answer(v1::ClientResponse response) {
   if (client_.reply == nullptr) return;
   if (client_.in_batches && response.error().code() != 0) ExplainBatches(response.mutable_error());
   outcome_ = response.error();
+  if (response.error().has_redirect()) {
+    response.mutable_error()->set_reason(RedirectReason(client_));
+  }
   response.set_last(true);
   client_.backlog = nullptr;
   std::exchange(client_.reply, nullptr)(std::move(response));

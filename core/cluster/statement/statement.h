@@ -46,6 +46,8 @@ class Statement {
     std::string text = {};  // shortened
     v1::MapValue metadata = {};
     size_t query_bytes = 0;  // of the encoded QueryRequest
+    // Of a write that another node has forwarded: its id there, where it is listed and logged.
+    std::optional<std::string> forwarded_as = {};
   };
 
   class Hop {
@@ -138,9 +140,12 @@ class Statement {
   const std::shared_ptr<txn::RunControl>& control() const { return control_; }
   bool may_write() const { return client_.may_write; }
   bool may_commit() const { return client_.may_write && (control_->may_commit || changes_schema_); }
+  // An attempt on another node may have committed the request, or may still commit it.
+  void BecomeRetry() { client_.retry = control_->may_commit = true; }
   // From now on the statement may have an effect outside its transaction.
   void NoteSchemaChange() { changes_schema_ = true; }
 
+  bool is_forwarded() const { return client_.forwarded_as.has_value(); }
   bool in_batches() const { return client_.in_batches; }
   // A batch that writes is in doubt between these two calls.
   void BeginBatchCommit();

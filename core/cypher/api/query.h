@@ -33,6 +33,7 @@
 #include "absl/strings/string_view.h"
 #include "core/cypher/api/advice.h"
 #include "core/cypher/api/execution_host.h"
+#include "core/cypher/api/named_node.h"
 #include "core/cypher/api/server_info.h"
 #include "core/cypher/api/system_commands.h"
 #include "core/cypher/value/datum.h"
@@ -119,6 +120,8 @@ class Plan {
   bool Exceeds(const image::GraphImage& image) const;
   // It calls a built-in procedure, which plans statements of its own (ExecuteOptions::catalog).
   bool calls_builtin() const { return calls_builtin_; }
+  // Set if it finds one node by equalities, and reads and changes nothing else.
+  const std::optional<NamedNode>& written_node() const { return written_node_; }
   bool profile() const;  // PROFILE: Execute fills QuerySummary::profile
   bool explain() const;  // EXPLAIN: Execute yields Describe() as rows of one column
   const Explained& explained() const { return explained_; }  // requires explain()
@@ -139,6 +142,7 @@ class Plan {
   std::vector<std::string> columns_;
   Explained explained_;
   Advice advice_;
+  std::optional<NamedNode> written_node_;
   bool is_write_ = false;
   bool has_inner_transactions_ = false;
   bool reads_files_ = false;

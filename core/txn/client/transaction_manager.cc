@@ -452,7 +452,10 @@ AsyncOr<RunOutcome> TransactionManager::RunOnce(v1::TxnId identity, Attempts* at
   absl::Status status = result.status();
   if (status.ok() && txn.has_writes()) {
     attempts->key = txn.first_written_key();
-    if (!IsKept(*result, limits_) && !client_.features().large_results) {
+    const RunControl* const control = attempts->guard.control.get();
+    const bool needs_kept_result =
+        !client_.features().large_results || (control != nullptr && control->needs_kept_result);
+    if (needs_kept_result && !IsKept(*result, limits_)) {
       status = ResultTooLarge(limits_);
     } else if (attempts->queues && !attempts->turn.has_value() &&
                attempts->reservation == nullptr && running_->queue.Taken(attempts->key)) {

@@ -84,6 +84,8 @@ struct RunControl {
   bool may_commit = false;
   // What goes on in the background if the request is stopped now, for its error. May be empty.
   std::string continues;
+  // A write whose result exceeds txn.result_bytes_max is refused instead of committed.
+  bool needs_kept_result = false;
   Contention contention;
 };
 

@@ -91,6 +91,7 @@ class StatementsDrill {
       TimeOutAnExpression();
       OccupyTheWorkers();
       if (console_.rng().Chance(2, 3)) OverloadTheWorkers();
+      RepeatForwardedWrites();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -442,6 +443,30 @@ class StatementsDrill {
     on_system.mutable_query()->set_administrative_only(true);
     console_.ExpectRefusal(on_system, v1::SEMANTIC, "only administrative commands");
     console_.ExpectRefusal(v1::ClientRequest(), v1::SEMANTIC, "a request holds");
+  }
+
+  // A write that has matched nothing must not take effect once its condition holds (rule T14).
+  void RepeatForwardedWrites() {
+    console_.Note("repeat the messages of writes that match nothing");
+    const v1::QueryRows slot =
+        console_.Insist(CypherCommand("MATCH (n:DrillSlot) RETURN id(n)")).rows();
+    if (slot.rows().empty()) return;
+    const std::string match =
+        absl::StrCat("MATCH (n) WHERE id(n) = ", slot.rows(0).values(0).int_value());
+    LinkProfile repeating;
+    repeating.copy_ppm = 1'000'000;
+    repeating.copy_max = kPromptly;
+    for (int round = 0; round < 4; ++round) {
+      if (round == 2) world_.fabric().SetProfile(repeating);  // the gateway has its ticket
+      console_.Call(gateway_, CypherCommand(match + " AND n.open SET n.late = true"));
+    }
+    console_.HealNetwork();
+    console_.Insist(CypherCommand(match + " SET n.open = true"));
+    console_.RunFor(kPromptly);
+    const CallResult late = console_.Settle(CypherCommand(match + " AND n.late RETURN n"));
+    console_.ExpectAnswer(late.response.rows().rows().empty(),
+                          "a write has run again after its client was answered", late);
+    console_.Insist(CypherCommand(match + " REMOVE n.open"));
   }
 
   Console& console_;
