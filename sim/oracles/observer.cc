@@ -542,6 +542,15 @@ bool Observer::Settled(NodeFilter of) const {
       range.voters_min = std::min(range.voters_min, view.voters);
     });
   }
+  // A leader that is left out has answered clients before its followers learn of the commit.
+  for (uint32_t n = 0; n < nodes_.size(); ++n) {
+    if (of(NodeId(n)) || !world_.Up(NodeId(n))) continue;
+    world_.VisitReplicas(NodeId(n), [&](const ReplicaView& view) {
+      const auto range = groups.find(view.group);
+      if (!view.is_leader || range == groups.end() || view.term != range->second.term_max) return;
+      range->second.commit_max = std::max(range->second.commit_max, view.commit);
+    });
+  }
   // Whom a node that never came, or is lost, keeps out of the voters is not told here.
   const uint32_t voters = kept == nodes_.size() ? kept : 1;
   return std::all_of(groups.begin(), groups.end(), [kept, voters](const auto& group) {

@@ -88,7 +88,7 @@ class Observer {
   const std::set<uint32_t>& constellations() const { return constellations_; }
 
   // Each of them is up with a replica of each group, and all of a group are in one term
-  // with one leader and have applied all that any of them knows as committed. No group
+  // with one leader and have applied all that it or any of them knows as committed. No group
   // changes its config, and where all nodes are asked for all of them vote.
   bool Settled(NodeFilter of) const;
   // For the report of a run that hangs, each from "; " on: "node3 is never restarted",
