@@ -90,7 +90,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   // BeatHost
   GroupHost* GroupForMessage(ShardId group, ReplicaId to) override;
   // NodeLogHost
-  bool MayBeginBlock() override { return pacer_.MayBeginBlock(); }
+  bool MayBeginBlock() override { return pacer_.MayBeginBlock(options_.peers.size() > 1); }
   void FlushAndCompact(raft::NodeLogHost::Done done) override;
   std::vector<raft::Entry> ReadEntries(ShardId shard, LogIndex first, LogIndex last) override;
 

@@ -5,8 +5,9 @@
 //   1. A block begins in an event of its own, after those that were ready. It therefore holds all
 //      appends that one frame of messages has caused.
 //   2. After a block with kBusyAppends or more, the next one waits until `interval` has passed
-//   since
-//      that one began. Otherwise it does not wait, so a lone client is not delayed.
+//      since that one began. Otherwise it does not wait, so a lone client is not delayed.
+//   3. A node without peers never waits. Its appends come only from its own clients, which are
+//      waiting for the block.
 //
 // Deterministic thread only.
 #pragma once
@@ -30,11 +31,11 @@ class LogPacer {
       : env_(env), log_(log), interval_(interval) {}
 
   // As in raft::NodeLogHost.
-  bool MayBeginBlock() {
+  bool MayBeginBlock(bool has_peers) {
     if (interval_ == Duration() || std::exchange(released_, false)) return true;
     if (std::exchange(scheduled_, true)) return false;
     const Duration wait = next_block_ - env_.clock.Monotonic();
-    if (wait > Duration()) {
+    if (has_peers && wait > Duration()) {
       GRAPHDB_COVER("cluster.log_paced");
       env_.scheduler.After(wait, "log.pace", [this] { Release(); });
     } else {

@@ -19,7 +19,7 @@ class LogPacerTest : public testing::Test, protected StandingEnv, public raft::N
     disk_.Pump();
   }
 
-  bool MayBeginBlock() override { return pacer_.MayBeginBlock(); }
+  bool MayBeginBlock() override { return pacer_.MayBeginBlock(has_peers_); }
   void FlushAndCompact(Done) override {}
   std::vector<raft::Entry> ReadEntries(ShardId, LogIndex, LogIndex) override { return {}; }
 
@@ -37,6 +37,7 @@ class LogPacerTest : public testing::Test, protected StandingEnv, public raft::N
   env::Env timed_{clock_, timers_, network_, disk_, kv_, random_, events_, process_};
   raft::NodeLog log_{disk_, process_, events_, *this, {.segment_bytes = 256 << 10}};
   LogPacer pacer_{timed_, log_, kInterval};
+  bool has_peers_ = true;
   uint64_t blocks_ = 1;  // the one of Open
 };
 
@@ -58,6 +59,14 @@ TEST_F(LogPacerTest, OnlyTheBlockAfterABusyOneWaits) {
   Append(1);
   EXPECT_EQ(RunFor(Duration()), 1u);
   EXPECT_TRUE(log_.idle());
+}
+
+TEST_F(LogPacerTest, ANodeWithoutPeersDoesNotWait) {
+  has_peers_ = false;
+  for (int round = 0; round < 3; ++round) {
+    Append(8);
+    EXPECT_EQ(RunFor(Duration()), 1u);
+  }
 }
 
 }  // namespace
