@@ -183,6 +183,8 @@ bool InspectMismatch(LiveParts& parts, Random& random) {
     v1::ClientResponse answer = parts.terminals.Ask(side, read).value_or(v1::ClientResponse());
     return answer.rows().SerializeAsString() + answer.batch().SerializeAsString();
   };
+  // Earlier damage may concern a node that this read does not see.
+  if (!parts.watch.Differences(kMaxTimestamp).empty()) DamageFollower(parts, 0);
   const auto found = [&] {
     if (parts.watch.Differences(kMaxTimestamp).empty()) DamageFollower(parts, 0);
     ask(Side::kCluster);
