@@ -34,6 +34,13 @@ std::pair<uint32_t, uint64_t> AttemptOf(const Fence& fence) {
   return {fence.attempt(), fence.fence_ts()};
 }
 
+bool IsStale(const v1::Fence& fence, const v1::FenceRecord& stored) {
+  if (fence.yields() && !GRAPHDB_MUTANT("rule-T14.yields-to-client")) {
+    return AttemptOf(stored) != AttemptOf(fence);
+  }
+  return AttemptOf(stored) > AttemptOf(fence);
+}
+
 // Leaders refuse malformed requests; in the log it is damage.
 absl::StatusOr<Touched> TouchOfLogged(const v1::TxnPart& part) {
   absl::StatusOr<Touched> touched = Touch(part);
@@ -498,7 +505,7 @@ absl::Status Applier::Fence(const v1::Fence& fence) {
   }
   const std::string key = FenceKey(shard_, fence.session(), fence.sequence());
   GRAPHDB_ASSIGN_OR_RETURN(const auto before, GetRecord<v1::FenceRecord>(reader_, "fence", key));
-  if (before.has_value() && AttemptOf(*before) > AttemptOf(fence)) {
+  if (before.has_value() && IsStale(fence, *before)) {
     result_->fence = v1::FENCE_STALE;
     return absl::OkStatus();
   }

@@ -141,7 +141,7 @@ class Statement {
   bool may_write() const { return client_.may_write; }
   bool may_commit() const { return client_.may_write && (control_->may_commit || changes_schema_); }
   // An attempt on another node may have committed the request, or may still commit it.
-  void BecomeRetry() { client_.retry = control_->may_commit = true; }
+  void BecomeRetry() { client_.retry = control_->may_commit = control_->is_own_retry = true; }
   // From now on the statement may have an effect outside its transaction.
   void NoteSchemaChange() { changes_schema_ = true; }
 

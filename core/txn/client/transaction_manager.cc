@@ -295,6 +295,7 @@ AsyncOr<v1::FenceResponse> TransactionManager::FenceEverywhere(RunRequest reques
     fence.mutable_fence()->set_sequence(request.sequence);
     fence.mutable_fence()->set_issued_unix_s(request.issued_unix_s);
     fence.mutable_fence()->set_fence_ts(fence_ts.value());
+    fence.mutable_fence()->set_yields(request.control != nullptr && request.control->is_own_retry);
     if (!GRAPHDB_MUTANT("rule-T7.attempts-in-order")) {
       fence.mutable_fence()->set_attempt(request.attempt);
     }

@@ -86,6 +86,8 @@ struct RunControl {
   std::string continues;
   // A write whose result exceeds txn.result_bytes_max is refused instead of committed.
   bool needs_kept_result = false;
+  // The gateway has made the request a retry. It then gives way to every retry of the client.
+  bool is_own_retry = false;
   Contention contention;
 };
 

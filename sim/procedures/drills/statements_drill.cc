@@ -92,6 +92,7 @@ class StatementsDrill {
       OccupyTheWorkers();
       if (console_.rng().Chance(2, 3)) OverloadTheWorkers();
       RepeatForwardedWrites();
+      RetryALostWrite();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -448,11 +449,7 @@ class StatementsDrill {
   // A write that has matched nothing must not take effect once its condition holds (rule T14).
   void RepeatForwardedWrites() {
     console_.Note("repeat the messages of writes that match nothing");
-    const v1::QueryRows slot =
-        console_.Insist(CypherCommand("MATCH (n:DrillSlot) RETURN id(n)")).rows();
-    if (slot.rows().empty()) return;
-    const std::string match =
-        absl::StrCat("MATCH (n) WHERE id(n) = ", slot.rows(0).values(0).int_value());
+    const std::string match = MatchOfSlot();
     LinkProfile repeating;
     repeating.copy_ppm = 1'000'000;
     repeating.copy_max = kPromptly;
@@ -461,8 +458,45 @@ class StatementsDrill {
       console_.Call(gateway_, CypherCommand(match + " AND n.open SET n.late = true"));
     }
     console_.HealNetwork();
+    ExpectNoLateWrite(match, kPromptly);
+  }
+
+  // The client does not number its attempts, and the gateway does not notice that it has gone.
+  void RetryALostWrite() {
+    if (console_.nodes().size() < 3) return;
+    console_.Note("retry a write whose first gateway has lost its messages");
+    const std::string match = MatchOfSlot();
+    v1::ClientRequest request =
+        console_.Complete(CypherCommand(match + " AND n.open SET n.late = true"));
+    const auto send = [&](NodeId gateway) {
+      const auto answer = std::make_shared<std::optional<CallResult>>();
+      World::Reader reader;
+      reader.backlog = [] { return 0; };
+      world_.Stream(Console::kClient, gateway, request, std::move(reader),
+                    [answer](CallResult result) { *answer = std::move(result); });
+      return answer;
+    };
+    for (const NodeId other : console_.AllBut(gateway_)) console_.Cut(gateway_, other);
+    const Console::Pending first = send(gateway_);
+    console_.RunFor(Duration::Milliseconds(20));
+    console_.HealNetwork();
+    request.set_retry(true);
+    if (Succeeded(console_.Await(send(console_.Pick(console_.AllBut(gateway_)))))) {
+      ExpectNoLateWrite(match, kStopsWithin * 2);
+    }
+    console_.Await(first);
+  }
+
+  std::string MatchOfSlot() {
+    const v1::QueryRows slot =
+        console_.Insist(CypherCommand("MATCH (n:DrillSlot) RETURN id(n)")).rows();
+    return absl::StrCat("MATCH (n) WHERE id(n) = ",
+                        slot.rows().empty() ? 0 : slot.rows(0).values(0).int_value());
+  }
+
+  void ExpectNoLateWrite(const std::string& match, Duration within) {
     console_.Insist(CypherCommand(match + " SET n.open = true"));
-    console_.RunFor(kPromptly);
+    console_.RunFor(within);
     const CallResult late = console_.Settle(CypherCommand(match + " AND n.late RETURN n"));
     console_.ExpectAnswer(late.response.rows().rows().empty(),
                           "a write has run again after its client was answered", late);
