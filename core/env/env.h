@@ -10,6 +10,7 @@
 #include "core/env/disk.h"
 #include "core/env/event_log.h"
 #include "core/env/kv_engine.h"
+#include "core/env/loops.h"
 #include "core/env/network.h"
 #include "core/env/random.h"
 #include "core/env/remote.h"
@@ -18,9 +19,7 @@
 namespace graphdb::env {
 
 class CacheFiles;
-class CsvFiles;
 class ObjectStores;
-class Workers;
 
 // Ends this incarnation of the node.
 class Process {
@@ -46,6 +45,9 @@ struct Env {
   CsvFiles* csv_files = nullptr;          // null: LOAD CSV is refused
   ObjectStores* object_stores = nullptr;  // null: backups are refused
   CacheFiles* cache_files = nullptr;      // null: the read cache uses only memory
+  Loops* loops = nullptr;                 // null: the node has one event loop
+
+  LoopEnv OfNodeLoop() const { return {clock, scheduler, random, log, workers, csv_files}; }
 };
 
 }  // namespace graphdb::env

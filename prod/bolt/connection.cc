@@ -195,7 +195,9 @@ void Connection::AskForNoop() {
   if (!std::exchange(noop_asked_, true)) events_.noop_due(shared_from_this());
 }
 
-void Connection::WriteNoop() { Post(&Connection::AppendNoop); }
+void Connection::AnswerNoopDue(bool writes) {
+  Post(writes ? &Connection::AppendNoop : &Connection::SkipNoop);
+}
 
 void Connection::AppendNoop() {
   noop_asked_ = false;

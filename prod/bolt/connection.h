@@ -58,7 +58,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::function<void(std::shared_ptr<Connection>, Client)> opened;
     // Also called without messages when the connection is no longer congested.
     std::function<void(std::vector<Received>)> received;
-    // Asks the event loop to call WriteNoop.
+    // Asks the event loop to call AnswerNoopDue.
     std::function<void(std::shared_ptr<Connection>)> noop_due;
     std::function<void()> closed;         // exactly once, also without `opened`
     std::function<void()> socket_closed;  // exactly once, after `closed`
@@ -70,7 +70,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Start();
   // `bytes` are whole messages, so a NOOP may follow them.
   void Write(std::string bytes);
-  void WriteNoop();
+  // Without `writes`, it asks again later.
+  void AnswerNoopDue(bool writes);
   bool IsCongested() const { return unwritten_ >= kUnwrittenBytesMax; }
   void Release(size_t bytes);
   // Must precede the Release of the message that has changed it.
@@ -106,6 +107,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void KeepAlive();
   void AskForNoop();
   void AppendNoop();
+  void SkipNoop() { noop_asked_ = false; }
 
   void WriteNext();
   void BeginClosing();

@@ -1,13 +1,16 @@
-// The Bolt port (ADR 0077). The sessions run on the event loop, from where their requests take the
-// same way as those of gRPC. The *network thread* is the loop's own, or else one of this server.
+// The Bolt port (ADR 0077). Each connection belongs to one event loop. Its session runs there, and
+// its requests take the same way as those of gRPC. Its *network thread* is the loop's own, or else
+// one of this server.
 //
-// The loop's thread only.
+// It is started, stopped and destroyed while no loop runs, or on its only loop.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/bolt/memory.h"
@@ -41,10 +44,16 @@ class Server {
     Duration keep_alive_interval = Duration::Seconds(2);
     // The time that a client has to log in, after it has connected or logged off.
     Duration login_timeout = Duration::Seconds(30);
+    // If it is set and returns false, waiting clients get no sign of life. It is called on the
+    // loop.
+    std::function<bool()> is_responsive = nullptr;
   };
 
   // kUnavailable if the address cannot be listened on.
   static absl::StatusOr<std::unique_ptr<Server>> Start(Options options);
+  // For several loops. A new connection goes to the one that has the fewest. The port is as in the
+  // first options.
+  static absl::StatusOr<std::unique_ptr<Server>> StartOnAll(std::vector<Options> loops);
   // The loop must have dropped its events after Stop.
   ~Server();
 

@@ -64,8 +64,7 @@ class BoltServerTest : public ::testing::TestWithParam<bool> {
     options.port = ntohs(address.sin_port);
     options.clock = &clock_;
     options.loop = &loop_;
-    options.sockets = loop_.sockets();
-    ASSERT_EQ(options.sockets == nullptr, GetParam());
+    options.sockets = GetParam() ? nullptr : loop_.sockets();
     options.handler = [](v1::ClientRequest request, const auto&, auto reply, auto) {
       v1::ClientResponse response;
       response.set_last(true);
@@ -122,7 +121,7 @@ class BoltServerTest : public ::testing::TestWithParam<bool> {
 
  private:
   prod::SystemClock clock_;
-  prod::QueueLoop loop_{&clock_, GetParam()};
+  prod::QueueLoop loop_{&clock_};
   const std::shared_ptr<WatchedPool> pool_ = std::make_shared<WatchedPool>();
   std::unique_ptr<Server> server_;
   std::thread thread_;

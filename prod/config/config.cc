@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/status_macros.h"
+#include "core/env/loops.h"
 #include "prod/config/bolt_section.h"
 #include "prod/config/config_file.h"
 #include "prod/config/cross_checks.h"
@@ -108,6 +109,9 @@ ResourcesConfig ReadResources(const YamlSection& node, const YamlSection& storag
   node.Integer("processors", 1, kWorkerThreadsMax, &processors);
   machine.processors = static_cast<uint32_t>(processors);
   ResourcesConfig out = DefaultResources(machine);
+  uint64_t loops = out.gateway_loops;
+  node.Integer("gateway_loops", 0, env::kGatewayLoopsMax, &loops);
+  out.gateway_loops = static_cast<uint32_t>(loops);
   storage.Bytes("block_cache", 8 * kMiB, kBytesMax, &out.block_cache_bytes);
   storage.Bytes("node_cache", 0, kBytesMax, &out.node_cache_bytes);
   storage.Bytes("write_buffer", kMiB, 4096 * kMiB, &out.write_buffer_bytes);

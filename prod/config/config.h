@@ -171,7 +171,7 @@ struct ResourcesConfig {
   uint64_t slow_statement_ms = 1000;  // query.slow_threshold; 0: no statement is logged
   uint32_t compaction_threads = 0;    // storage.compaction_threads
   uint32_t subcompactions = 1;
-  bool network_threads = false;  // otherwise the event loop does the I/O of gRPC
+  uint32_t gateway_loops = 0;  // node.gateway_loops
 };
 
 struct Config {

@@ -19,7 +19,7 @@ const Sections& NodeSections() {
        {"node_id", "bind_addr", "raft", "grpc", "storage", "sharding", "metrics", "holds",
         "migration", "query", "security", "bolt", "node", "history", "backup", "upgrade", "scrub",
         "txn"}},
-      {"node", {"zone", "processors"}},
+      {"node", {"zone", "processors", "gateway_loops"}},
       {"history", {"retention", "changes_retention"}},
       {"txn",
        {"version_retention", "dedupe_retention", "session_retention", "expired_sessions_max",

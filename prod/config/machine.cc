@@ -95,7 +95,8 @@ ResourcesConfig DefaultResources(const Machine& machine) {
   resources.worker_threads = std::clamp<uint32_t>(machine.processors, 2, kWorkerThreadsMax);
   resources.compaction_threads = std::clamp<uint32_t>(machine.processors / 2, 1, 8);
   resources.subcompactions = std::clamp<uint32_t>(machine.processors / 2, 1, 4);
-  resources.network_threads = machine.processors > 2;
+  resources.gateway_loops =
+      machine.processors > 2 ? std::min<uint32_t>(machine.processors / 2, 8) : 0;
   return resources;
 }
 

@@ -47,10 +47,10 @@ TEST(MachineTest, TheLowestLimitOfAnyAncestorApplies) {
 TEST(MachineTest, DefaultsFollowTheMachine) {
   EXPECT_THAT(DefaultResources(kHost),
               FieldsAre(8 * kGiB, 2 * kGiB, 64 * kMiB, 16 * kGiB, 8 * kGiB, 1024 * kGiB, 512 * kMiB,
-                        1024 * kGiB, 16, 1000, 8, 4, true));
+                        1024 * kGiB, 16, 1000, 8, 4, 8));
   EXPECT_THAT(DefaultResources({100 * kMiB, 1}),
               FieldsAre(16 * kMiB, 8 * kMiB, 8 * kMiB, 64 * kMiB, 16 * kMiB, 1024 * kGiB,
-                        512 * kMiB, 1024 * kGiB, 2, 1000, 1, 1, false));
+                        512 * kMiB, 1024 * kGiB, 2, 1000, 1, 1, 0));
 }
 
 TEST(MachineTest, ThreadsFollowTheConfiguredProcessors) {
@@ -60,18 +60,19 @@ TEST(MachineTest, ThreadsFollowTheConfiguredProcessors) {
         "c.yaml");
     const ResourcesConfig resources = config.value().resources;
     return std::tuple(resources.worker_threads, resources.compaction_threads,
-                      resources.subcompactions, resources.network_threads);
+                      resources.subcompactions, resources.gateway_loops);
   };
-  EXPECT_THAT(threads(2), FieldsAre(2, 1, 1, false));
-  EXPECT_THAT(threads(3), FieldsAre(3, 1, 1, true));
-  EXPECT_THAT(threads(8), FieldsAre(8, 4, 4, true));
-  EXPECT_THAT(threads(64), FieldsAre(64, 8, 4, true));
+  EXPECT_THAT(threads(2), FieldsAre(2, 1, 1, 0));
+  EXPECT_THAT(threads(3), FieldsAre(3, 1, 1, 1));
+  EXPECT_THAT(threads(8), FieldsAre(8, 4, 4, 4));
+  EXPECT_THAT(threads(64), FieldsAre(64, 8, 4, 8));
 }
 
 TEST(MachineTest, KeysReplaceTheDefaults) {
   const std::string file = "node_id: n\nstorage.data_dir: /d\n";
   const absl::StatusOr<Config> config =
       ParseConfig(file +
+                      "node.gateway_loops: 7\n"
                       "node.processors: 4\nstorage.block_cache: 1GiB\nstorage.write_buffer: 2MiB\n"
                       "storage.node_cache: 0B\nstorage.compaction_threads: 5\n"
                       "query: {memory_budget: 32MiB, read_cache: 0B, read_cache_disk: 2GiB,"
@@ -80,7 +81,7 @@ TEST(MachineTest, KeysReplaceTheDefaults) {
                   "c.yaml");
   ASSERT_TRUE(config.ok()) << config.status();
   EXPECT_THAT(config->resources, FieldsAre(kGiB, 0, 2 * kMiB, 32 * kMiB, 0, 2 * kGiB, 8 * kMiB,
-                                           3 * kGiB, 3, 250, 5, 2, true));
+                                           3 * kGiB, 3, 250, 5, 2, 7));
   for (const std::string line :
        {"storage.block_cache: 1MiB", "storage.write_buffer: 1KiB", "query.memory_budget: 1MiB",
         "query.worker_threads: 0", "query.slow_threshold: 250", "query.slow_threshold: 2h",

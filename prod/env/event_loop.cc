@@ -11,6 +11,14 @@ namespace {
 constexpr Duration kTimersWaitMax = Duration::Milliseconds(10);
 // How long a callback of AtEndOfTurn waits while events keep arriving.
 constexpr Duration kTurnMax = Duration::Milliseconds(4);
+// Waking a thread costs as much as several small events, so those of this time share one call.
+constexpr Duration kWakeDelayMax = Duration::Microseconds(200);
+
+// Null while the thread polls, where it may post and then go on waiting.
+EventLoop*& LoopOfRunningEvent() {
+  thread_local EventLoop* loop = nullptr;
+  return loop;
+}
 
 }  // namespace
 
@@ -31,14 +39,28 @@ void EventLoop::Cancel(env::TimerId timer) {
 }
 
 void EventLoop::Add(std::vector<Event>* queue, Event event) {
+  EventLoop* const sender = LoopOfRunningEvent();
+  const bool wakes_later = sender != nullptr && sender != this;
   {
     const std::lock_guard<std::mutex> lock(mutex_);
     if (dropped_) return;  // the callback dies with the parameter, outside the lock's scope
     queue->push_back(std::move(event));
     if (queue == &urgent_) has_urgent_.store(true);
-    if (!std::exchange(waiting_, false)) return;
+    if (!waiting_) return;
+    waiting_ = wakes_later;
   }
-  Wake();
+  if (!wakes_later) return Wake();
+  if (std::ranges::count(sender->to_wake_, this) == 0) sender->to_wake_.push_back(this);
+}
+
+void EventLoop::WakeOthers() {
+  for (EventLoop* const other : to_wake_) {
+    std::unique_lock<std::mutex> lock(other->mutex_);
+    if (!std::exchange(other->waiting_, false)) continue;
+    lock.unlock();
+    other->Wake();
+  }
+  to_wake_.clear();
 }
 
 void EventLoop::Post(const char* kind, Callback callback) {
@@ -63,7 +85,9 @@ void EventLoop::Stop() {
 
 void EventLoop::RunOne(Event event) {
   const Instant begin = clock_->Monotonic();
+  LoopOfRunningEvent() = this;
   event.callback();
+  LoopOfRunningEvent() = nullptr;
   const Duration took = clock_->Monotonic() - begin;
   busy_ = busy_ + took;
   const int64_t us = took.nanoseconds() / 1'000;
@@ -145,6 +169,10 @@ bool EventLoop::RunPosted() {
     if (stop_.load()) break;
     RunOne(std::move(event));
     const Instant now = clock_->Monotonic();
+    if (now - std::max(woke_others_, polled_) >= kWakeDelayMax) {
+      WakeOthers();
+      woke_others_ = now;
+    }
     if (now - turn_began_ < kTurnMax) continue;
     if (now - polled_ >= kTimersWaitMax) RunDueTimers();
     EndTurn();
@@ -160,8 +188,10 @@ void EventLoop::Run() {
     if (wait != Duration()) turn_began_ = polled_;
     if (!RunPosted()) EndTurn();
     RunDueTimers();
+    WakeOthers();
   }
   EndTurn();
+  WakeOthers();
 }
 
 void EventLoop::DropAll() {

@@ -14,6 +14,9 @@
 //   2. Posted callbacks run in the order in which they were posted.
 //   3. What is left when Run returns is destroyed without being run, by
 //      DropAll or the destructor.
+//   4. A post from an event of another loop wakes this one only after that
+//      loop's other ready events, or soon if there are many. That loop must
+//      have stopped before this one is destroyed.
 #pragma once
 
 #include <atomic>
@@ -78,6 +81,7 @@ class EventLoop : public env::Scheduler {
   // Returns whether there were any.
   bool RunPosted();
   void EndTurn();
+  void WakeOthers();
   void Add(std::vector<Event>* queue, Event event);
   // Returns how long Poll may wait. From here on a post calls Wake, unless that is zero.
   std::optional<Duration> PrepareToWait();
@@ -87,6 +91,8 @@ class EventLoop : public env::Scheduler {
   std::map<env::TimerId, Instant> due_;
   env::TimerId next_timer_{1};
   std::vector<Callback> at_end_of_turn_;
+  std::vector<EventLoop*> to_wake_;  // other loops to which its events have posted
+  Instant woke_others_;
   Instant polled_;
   Instant turn_began_;
   Duration busy_;

@@ -1,8 +1,11 @@
 #include "prod/env/event_loop.h"
 
+#include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -59,6 +62,47 @@ TEST(EventLoopTest, PostsFromManyThreadsAllRunOnTheLoop) {
   loop.Run();
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(ran, kThreads * kPosts);
+}
+
+// gRPC lets the thread of one loop read, and so post, for another while it waits.
+class PostingWhilePolling final : public EventLoop {
+ public:
+  using EventLoop::EventLoop;
+
+  Callback while_polling;
+
+ private:
+  void Poll(std::optional<Duration> wait) override {
+    if (while_polling != nullptr) std::exchange(while_polling, nullptr)();
+    EventLoop::Poll(wait);
+  }
+};
+
+TEST(EventLoopTest, ALoopWakesAnotherBeforeItWaits) {
+  for (const bool from_event : {false, true}) {
+    SystemClock clock;
+    PostingWhilePolling sender(&clock);
+    EventLoop receiver(&clock);
+    bool arrived = false;
+    const auto stop = [&] {
+      sender.Stop();
+      receiver.Stop();
+    };
+    const auto send = [&] {
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));  // The receiver waits by then.
+      receiver.Post("t.arrive", [&, by = clock.Monotonic() + Duration::Seconds(10)] {
+        arrived = clock.Monotonic() < by;
+        stop();
+      });
+    };
+    if (from_event) sender.Post("t.send", send);
+    if (!from_event) sender.while_polling = send;
+    receiver.After(Duration::Seconds(20), "t.give_up", stop);
+    std::thread thread([&] { sender.Run(); });
+    receiver.Run();
+    thread.join();
+    EXPECT_TRUE(arrived) << from_event;
+  }
 }
 
 TEST(EventLoopTest, WhatIsLeftIsDestroyedUnrun) {

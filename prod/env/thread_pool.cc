@@ -23,6 +23,7 @@ struct ThreadPool::Turn {
   std::chrono::steady_clock::time_point began;
   bool of_statement = false;
   Owner owner = 0;
+  EventLoop* loop = nullptr;
 };
 
 struct ThreadPool::Paused {
@@ -60,11 +61,11 @@ bool ThreadPool::AddThread() {
 }
 
 void ThreadPool::Run(Lane lane, const char* kind, Job work, Job done) {
-  Submit(lane, {0, kind, std::move(work), std::move(done)});
+  Submit(lane, {0, kind, std::move(work), std::move(done), loop_});
 }
 
 void ThreadPool::RunFor(Owner owner, const char* kind, Job work, Job done) {
-  Submit(Lane::kStatement, {owner, kind, std::move(work), std::move(done)});
+  Submit(Lane::kStatement, {owner, kind, std::move(work), std::move(done), loop_});
 }
 
 void ThreadPool::SetPriorities(Priorities priorities) {
@@ -126,7 +127,7 @@ bool ThreadPool::Pause(absl::FunctionRef<bool()> wanted) {
   EndTurn(*paused->turn);
   WakeIfUseful();
   lock.unlock();
-  loop_->Post("worker.pause", [this, paused, wanted] {
+  paused->turn->loop->Post("worker.pause", [this, paused, wanted] {
     if (paused->abandoned) return;
     const std::lock_guard<std::mutex> held(mutex_);
     if (stopped_) return;
@@ -211,6 +212,7 @@ bool ThreadPool::Take(bool had_job, Queued* job) {
   }
   turn.of_statement = lane == kStatementLane || lane > kPausedLane;
   turn.owner = job->owner;
+  turn.loop = job->loop;
   BeginTurn(turn);
   // One thread stays idle, to use or pass on the turn of a job that pauses or is overdue.
   if (--idle_ == 0 && !AddThread()) ResumeAllQueued();
@@ -225,7 +227,8 @@ void ThreadPool::Serve() {
   for (bool had_job = false; Take(had_job, &job); had_job = true) {
     job.work();
     const char* const kind = job.kind;
-    loop_->Post(kind, [finished = std::exchange(job, {})]() mutable { finished.done(); });
+    EventLoop* const loop = job.loop;
+    loop->Post(kind, [finished = std::exchange(job, {})]() mutable { finished.done(); });
   }
 }
 

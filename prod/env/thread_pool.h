@@ -17,6 +17,7 @@
 #include <memory>
 #include <mutex>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "core/env/time.h"
@@ -31,6 +32,8 @@ class ThreadPool final : public env::Workers {
   static constexpr Duration kSlice = Duration::Milliseconds(5);
   static constexpr Duration kOverdue = Duration::Milliseconds(100);
   static constexpr size_t kExtraThreadsMax = 1024;  // query.extra_threads_max
+
+  class ForLoop;
 
   // `loop` outlives the pool.
   ThreadPool(EventLoop* loop, uint32_t threads);
@@ -58,7 +61,8 @@ class ThreadPool final : public env::Workers {
     const char* kind = nullptr;
     Job work;
     Job done;
-    Paused* paused = nullptr;  // if set, this job has begun, and has no callbacks here
+    EventLoop* loop = nullptr;  // on which it pauses and ends
+    Paused* paused = nullptr;   // if set, this job has begun, and has no callbacks here
   };
   // Paused jobs have a lane of their own, so that a new job waits for only one of them.
   static constexpr size_t kPausedLane = kLaneCount;
@@ -100,6 +104,28 @@ class ThreadPool final : public env::Workers {
   size_t watching_ = 0;  // those of them that wait for a turn to become overdue
   bool stopped_ = false;
   std::vector<pthread_t> threads_;
+};
+
+// The pool for the jobs of another loop, which outlives the pool's threads.
+class ThreadPool::ForLoop final : public env::Workers {
+ public:
+  ForLoop(ThreadPool& pool, EventLoop& loop) : pool_(pool), loop_(loop) {}
+
+  void Run(Lane lane, const char* kind, Job work, Job done) override {
+    pool_.Submit(lane, {0, kind, std::move(work), std::move(done), &loop_});
+  }
+  void RunFor(Owner owner, const char* kind, Job work, Job done) override {
+    pool_.Submit(Lane::kStatement, {owner, kind, std::move(work), std::move(done), &loop_});
+  }
+  void SetPriorities(Priorities priorities) override { pool_.SetPriorities(std::move(priorities)); }
+  size_t threads() const override { return pool_.threads(); }
+  bool SliceIsOver() override { return pool_.SliceIsOver(); }
+  bool Pause(absl::FunctionRef<bool()> wanted) override { return pool_.Pause(wanted); }
+  int64_t AddReservedBytes(int64_t bytes) override { return pool_.AddReservedBytes(bytes); }
+
+ private:
+  ThreadPool& pool_;
+  EventLoop& loop_;
 };
 
 }  // namespace graphdb::prod

@@ -72,7 +72,11 @@ std::optional<Authenticator::Verdict> Authenticator::Recall(const v1::Credential
   if (!throttle_.empty()) {
     const LoginThrottle::Key key(HostOf(origin.Peer()), user);
     if (checks_.contains({key.first, guess})) return std::nullopt;
-    const Duration pause = throttle_.Pause(key, options_.clock->Monotonic());
+    const Instant now = options_.clock->Monotonic();
+    const Duration pause = throttle_.Pause(key, now);
+    if (const std::lock_guard<std::mutex> lock(mutex_); pause == Duration()) {
+      throttle_.ForgetIfOld(key, now);
+    }
     if (pause > Duration()) {
       return absl::UnauthenticatedError(
           absl::StrCat("too many failed logins for this user from this host; try again in ",
@@ -82,6 +86,20 @@ std::optional<Authenticator::Verdict> Authenticator::Recall(const v1::Credential
   }
   if (Remembered(user, hash, guess).value_or(false)) return PrincipalOf(user);
   return std::nullopt;
+}
+
+bool Authenticator::Knows(const v1::Credentials& credentials, const std::string& hash,
+                          const ClientService::Origin& origin) const {
+  const std::string& user = credentials.user();
+  if (credentials.password().size() > security::kSecretBytesMax) return false;
+  const std::string guess = Guess(credentials, hash);
+  const std::lock_guard<std::mutex> lock(mutex_);
+  // The right password must not pass where the node's loop would refuse every password.
+  if (!throttle_.empty() &&
+      throttle_.Pause({HostOf(origin.Peer()), user}, options_.clock->Monotonic()) > Duration()) {
+    return false;
+  }
+  return Remembered(user, hash, guess).value_or(false);
 }
 
 std::optional<bool> Authenticator::Remembered(const std::string& user, const std::string& hash,
@@ -106,6 +124,7 @@ void Authenticator::Verify(const v1::Credentials& credentials, const std::string
   // A refused guess counts only if another password is known to be the right one. Recall would have
   // accepted that one, so the refusal tells the client that this one is wrong.
   if (!full || Remembered(user, hash, guess) == false) {
+    const std::lock_guard<std::mutex> lock(mutex_);
     throttle_.Begin({host, user}, options_.clock->Monotonic());
   }
   if (full) {
@@ -152,6 +171,7 @@ void Authenticator::Finish(const CheckKey& key, bool right) {
   const std::string hash = HashOf(user);
   // The password may be right for a hash that was stored during the wait.
   const bool outdated = hash != check.hash && !hash.empty();
+  std::unique_lock<std::mutex> lock(mutex_);
   throttle_.End({host, user}, guess, right || outdated);
   Verdict verdict = Wrong();
   if (outdated) {
@@ -160,6 +180,7 @@ void Authenticator::Finish(const CheckKey& key, bool right) {
     verified_[user] = {hash, guess};
     verdict = PrincipalOf(user);
   }
+  lock.unlock();
   if (!checks_.empty()) CheckNext();
   for (Waiter& waiter : check.waiters) waiter.done(verdict);
 }

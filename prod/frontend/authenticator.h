@@ -6,13 +6,14 @@
 // Passwords that need scrypt wait in one queue for each client host, and the hosts take turns.
 // Logins of one host with the same password share a check.
 //
-// The loop's thread only.
+// The node's loop only, except for IsRecovery and Knows.
 #pragma once
 
 #include <cstddef>
 #include <deque>
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -55,6 +56,9 @@ class Authenticator {
   // Unset if the password has to be checked with Verify.
   std::optional<Verdict> Recall(const v1::Credentials& credentials,
                                 const ClientService::Origin& origin);
+  // Whether Recall would accept a user other than kRecoveryUser, whose stored hash is `hash`.
+  bool Knows(const v1::Credentials& credentials, const std::string& hash,
+             const ClientService::Origin& origin) const;
   void Verify(const v1::Credentials& credentials, const std::string& peer, Waiter waiter);
 
  private:
@@ -79,6 +83,8 @@ class Authenticator {
   const Options options_;
   const std::string salt_;
   const std::string recovery_hash_;
+  // The node's loop holds it to change the next two, and other threads to read them.
+  mutable std::mutex mutex_;
   LoginThrottle throttle_;
   // The hash and the guess of each user's last successful check.
   std::map<std::string, std::pair<std::string, std::string>> verified_;

@@ -5,20 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "prod/frontend/saved_origin.h"
 #include "prod/rpc/errors.h"
 
 namespace graphdb::prod {
 namespace {
-
-class SavedOrigin final : public ClientService::Origin {
- public:
-  explicit SavedOrigin(std::string peer) : peer_(std::move(peer)) {}
-  std::string Peer() const override { return peer_; }
-  std::string CertificateName() const override { return ""; }
-
- private:
-  std::string peer_;
-};
 
 bool HasCode(const v1::ErrorInfo& error, absl::StatusCode code) {
   return static_cast<absl::StatusCode>(error.code()) == code;

@@ -4,7 +4,7 @@
 //   1. The node never sees a password.
 //   2. With a FirstUser, the node gets no anonymous request that it would serve.
 //
-// The loop's thread only, except failed_logins.
+// The loop's thread only, except failed_logins and authenticator.
 #pragma once
 
 #include <atomic>
@@ -42,6 +42,7 @@ class Frontend {
   // Answers without an error if Handle would accept the sender. The node gets the request only if
   // it has to refuse it.
   void LogIn(v1::ClientRequest request, const Origin& origin, Reply reply, Backlog backlog);
+  const Authenticator& authenticator() const { return authenticator_; }
   uint64_t failed_logins() const { return failed_logins_.load(std::memory_order_relaxed); }
 
  private:

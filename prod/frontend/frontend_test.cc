@@ -156,6 +156,25 @@ TEST_F(FrontendTest, GuessingPausesEvenTheRightPasswordOnThatHost) {
   EXPECT_EQ(Login("ada", "right"), "as ada");
 }
 
+TEST_F(FrontendTest, OtherLoopsKnowOnlyAVerifiedPasswordOutsideAPause) {
+  const auto knows = [this](const std::string& password) {
+    v1::Credentials credentials;
+    credentials.set_user("ada");
+    credentials.set_password(password);
+    return frontend_.authenticator().Knows(credentials, hashes_["ada"], ports_);
+  };
+  EXPECT_FALSE(knows("right"));
+  ASSERT_EQ(Login("ada", "right"), "as ada");
+  EXPECT_TRUE(knows("right"));
+  EXPECT_FALSE(knows("wrong"));
+  for (uint32_t i = 0; i < LoginThrottle::kFreeGuesses; ++i) Login("ada", absl::StrCat(i));
+  EXPECT_FALSE(knows("right"));
+  ports_.now = ports_.now + Duration::Seconds(1);
+  EXPECT_TRUE(knows("right"));
+  hashes_["ada"] = security::HashPassword("new");
+  EXPECT_FALSE(knows("right"));
+}
+
 TEST_F(FrontendTest, TheRightPasswordBeginsNoPause) {
   for (uint32_t i = 0; i < LoginThrottle::kFreeGuesses; ++i) Login("ada", absl::StrCat(i));
   ports_.now = ports_.now + Duration::Seconds(1);

@@ -4,15 +4,19 @@
 
 namespace graphdb::prod {
 
-Duration LoginThrottle::Pause(const Key& key, Instant now) {
+Duration LoginThrottle::Pause(const Key& key, Instant now) const {
   const auto found = records_.find(key);
   if (found == records_.end()) return {};
-  const Record record = found->second;
-  if (now - record.last >= kForgottenAfter) records_.erase(found);
+  const Record& record = found->second;
   if (record.guesses < kFreeGuesses) return {};
   const uint32_t doublings = std::min<uint32_t>(record.guesses - kFreeGuesses, 16);
   const Duration pause = std::min(Duration::Seconds(int64_t{1} << doublings), kPauseMax);
   return std::max(record.last + pause - now, Duration());
+}
+
+void LoginThrottle::ForgetIfOld(const Key& key, Instant now) {
+  const auto found = records_.find(key);
+  if (found != records_.end() && now - found->second.last >= kForgottenAfter) records_.erase(found);
 }
 
 bool LoginThrottle::Repeats(const Key& key, const std::string& guess) const {

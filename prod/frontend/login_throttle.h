@@ -25,7 +25,8 @@ class LoginThrottle {
 
   bool empty() const { return records_.empty(); }
   // How long every password has to be refused, the right one included; zero if not at all.
-  Duration Pause(const Key& key, Instant now);
+  Duration Pause(const Key& key, Instant now) const;
+  void ForgetIfOld(const Key& key, Instant now);
   // Whether the last wrong guess was the same. An application that keeps sending an old password
   // learns nothing new, so it is not counted again.
   bool Repeats(const Key& key, const std::string& guess) const;

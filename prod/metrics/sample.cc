@@ -158,6 +158,10 @@ std::string SampleText(const Sample& sample) {
               sample.loop_busy_seconds);
   out.Counter("graphdb_loop_cpu_seconds_total", "Processor time of the event loop's thread",
               sample.loop_cpu_seconds);
+  out.Gauge("graphdb_gateway_loops", "Further event loops that serve the clients",
+            sample.gateway_loops);
+  out.Counter("graphdb_gateway_loops_cpu_seconds_total",
+              "Processor time of the gateway loops' threads", sample.gateway_cpu_seconds);
   out.Counter("process_cpu_seconds_total", "Processor time of all threads", sample.cpu_seconds);
   out.Gauge("process_resident_memory_bytes", "Resident memory",
             static_cast<double>(sample.resident_bytes));

@@ -25,6 +25,8 @@ struct Sample {
   int64_t loop_longest_event_us = 0;
   double loop_busy_seconds = 0;
   double loop_cpu_seconds = 0;
+  uint32_t gateway_loops = 0;
+  double gateway_cpu_seconds = 0;
   double cpu_seconds = 0;
   uint64_t resident_bytes = 0;
   uint64_t adjacency_hits = 0;

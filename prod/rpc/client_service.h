@@ -13,7 +13,8 @@
 //   3. While logins are required, the size and the credentials of a request are checked before it
 //      is parsed, and LoginGate bounds the memory of a connection that has not logged in.
 //
-// The loop's thread only, and so are replies and backlogs. One service per loop.
+// Each connection belongs to one of the service's loops, as do the replies and backlogs of its
+// calls. A loop has at most one service. The service is started and destroyed while no loop runs.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +22,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -41,7 +43,8 @@ class ClientService {
   // Of an uncompressed statement, with Options::memory. It has room for a Bolt message of floats
   // or strings that the write proxy passes on.
   static constexpr size_t kStatementBytesMax = 384u << 20;
-  // Of open calls. Work that goes on when its call is over counts at the node (Gateway).
+  // Of the open calls of a loop. Work that goes on when its call is over counts at the node
+  // (Gateway).
   static constexpr size_t kRequestsInFlightMax = 4096;
   // What a client that reads slowly may keep waiting in this process.
   static constexpr size_t kStreamBufferBytesMax = 256u << 20;
@@ -81,17 +84,21 @@ class ClientService {
     // With these two, a statement may exceed kRequestBytesMax. It is then parsed on a worker.
     std::shared_ptr<bolt::MemoryPool> memory;
     env::Workers* workers = nullptr;
+    // If it is set and returns false, health checks fail. It is called on the loop.
+    std::function<bool()> is_responsive;
   };
 
   // kUnavailable where the address can't be listened on.
   static absl::StatusOr<std::unique_ptr<ClientService>> Start(Options options);
+  // For several loops, which take the connections in turn. The port is as in the first options.
+  static absl::StatusOr<std::unique_ptr<ClientService>> StartOnAll(std::vector<Options> loops);
   // Cancels the open calls. The loop must have dropped its events.
   ~ClientService();
 
-  // What the health service says; false at first.
+  // What the health service says; false at first. Any thread.
   void SetServing(bool serving);
   // Refuses new calls, waits at most `grace` for those in progress, cancels the rest, and then
-  // posts `done`.
+  // posts `done`. Only for a service with one loop, and on that loop.
   void Drain(Duration grace, absl::AnyInvocable<void()> done);
 
  private:

@@ -22,11 +22,10 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// A service on a loop of its own; the handler is the test's. The parameter says whether the loop
-// has network threads.
-class ClientServiceTest : public ::testing::TestWithParam<bool> {
+// A service on a loop of its own; the handler is the test's.
+class ClientServiceTest : public ::testing::Test {
  protected:
-  ClientServiceTest() : ports_(1), loop_(&clock_, GetParam()) {
+  ClientServiceTest() : ports_(1), loop_(&clock_) {
     ClientService::Options options;
     options.listen_address = ports_.address(0);
     options.loop = &loop_;
@@ -77,8 +76,6 @@ class ClientServiceTest : public ::testing::TestWithParam<bool> {
   std::unique_ptr<v1::GraphService::Stub> stub_;
 };
 
-INSTANTIATE_TEST_SUITE_P(NetworkThreads, ClientServiceTest, ::testing::Bool());
-
 v1::ClientResponse Last() {
   v1::ClientResponse response;
   response.set_last(true);
@@ -91,7 +88,7 @@ v1::ClientRequest QueryRequest() {
   return request;
 }
 
-TEST_P(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
+TEST_F(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     v1::ClientResponse response = Last();
     response.mutable_batch()->add_results()->mutable_node()->set_id(7);
@@ -112,7 +109,7 @@ TEST_P(ClientServiceTest, AUnaryCallIsABatchOfOneWithItsDeadline) {
   EXPECT_LE(seen_.timeout_ms(), 5010u);  // gRPC rounds it up to tens of milliseconds
 }
 
-TEST_P(ClientServiceTest, ErrorsCarryReasonAndHint) {
+TEST_F(ClientServiceTest, ErrorsCarryReasonAndHint) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     v1::ClientResponse response = Last();
     *response.mutable_error() =
@@ -131,7 +128,7 @@ TEST_P(ClientServiceTest, ErrorsCarryReasonAndHint) {
   EXPECT_EQ(error->leader_hint(), "10.0.1.11:9000");
 }
 
-TEST_P(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
+TEST_F(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
   constexpr int kResponses = 500;
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {
     for (int i = 0; i < kResponses; ++i) {
@@ -154,7 +151,7 @@ TEST_P(ClientServiceTest, RowsStreamInOrderAndEndWithTheStatus) {
   EXPECT_EQ(reader->Finish().error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
 }
 
-TEST_P(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
+TEST_F(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) { FAIL() << "it reached the node"; };
   v1::ClientRequest large = QueryRequest();
   large.mutable_query()->set_text(std::string(ClientService::kRequestBytesMax + 1, 'x'));
@@ -174,7 +171,7 @@ TEST_P(ClientServiceTest, OversizedAndEmptyRequestsNeverReachTheNode) {
 }
 
 // Who tries a broken write again mustn't take a node that is busy for its outcome.
-TEST_P(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
+TEST_F(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
   std::vector<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
     kept.push_back(std::move(reply));
@@ -203,7 +200,7 @@ TEST_P(ClientServiceTest, ABusyNodeSaysThatNothingHappened) {
   all_ended.get_future().wait();
 }
 
-TEST_P(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
+TEST_F(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
   handler_ = [](v1::ClientRequest, ClientService::Reply reply) {};
   grpc::ClientContext context;
   const grpc::Status status = stub_->Query(&context, QueryRequest())->Finish();
@@ -211,7 +208,7 @@ TEST_P(ClientServiceTest, AReplyThatTheNodeDropsEndsTheCall) {
   EXPECT_EQ(DecodeErrorDetails(status.error_details())->reason(), v1::OUTCOME_UNKNOWN);
 }
 
-TEST_P(ClientServiceTest, AClientThatWentAwayIsForgotten) {
+TEST_F(ClientServiceTest, AClientThatWentAwayIsForgotten) {
   std::mutex mutex;
   std::vector<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
@@ -234,7 +231,7 @@ TEST_P(ClientServiceTest, AClientThatWentAwayIsForgotten) {
   EXPECT_TRUE(reader->Finish().ok());
 }
 
-TEST_P(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
+TEST_F(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
   constexpr size_t kPiece = 1u << 20;
   constexpr size_t kPieces = 64;
   std::promise<std::optional<size_t>> unread;
@@ -261,7 +258,7 @@ TEST_P(ClientServiceTest, WhoAnswersKnowsWhatWaitsForItsReader) {
 }
 
 // As with a write that waits for a majority when the node is shut down.
-TEST_P(ClientServiceTest, AnUnansweredCallDoesntHoldTheServiceUp) {
+TEST_F(ClientServiceTest, AnUnansweredCallDoesntHoldTheServiceUp) {
   std::promise<ClientService::Reply> kept;
   handler_ = [&](v1::ClientRequest, ClientService::Reply reply) {
     kept.set_value(std::move(reply));
@@ -312,7 +309,7 @@ class OneQuestion : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteB
   std::promise<void> done_;
 };
 
-TEST_P(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
+TEST_F(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
   using Response = grpc::health::v1::HealthCheckResponse;
   grpc::ClientContext context;
   const auto watch = grpc::health::v1::Health::NewStub(channel_)->Watch(&context, {});
@@ -330,7 +327,7 @@ TEST_P(ClientServiceTest, AHealthWatchReportsEachChangeAndEndsWithTheService) {
 }
 
 // Their messages are written by hand: Debian has no compiled form of them.
-TEST_P(ClientServiceTest, HealthAndReflectionAnswer) {
+TEST_F(ClientServiceTest, HealthAndReflectionAnswer) {
   grpc::GenericStub stub(channel_);
   const auto health = [&] {
     grpc::ClientContext context;

@@ -123,13 +123,16 @@ class RareWarning {
 
 class GrpcListener::Impl {
  public:
-  Impl(Options options, int port, std::vector<int> sockets, grpc::ServerBuilder* builder)
-      : options_(std::move(options)),
-        port_(port),
-        sockets_(std::move(sockets)),
-        server_(builder->experimental().AddExternalConnectionAcceptor(
-            grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
-            options_.credentials)) {}
+  Impl(Options options, int port, std::vector<int> sockets, const std::vector<Server>& servers)
+      : options_(std::move(options)), port_(port), sockets_(std::move(sockets)) {
+    for (const Server& server : servers) {
+      takers_.push_back(
+          {server.builder->experimental().AddExternalConnectionAcceptor(
+               grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
+               server.credentials),
+           server.on_spent});
+    }
+  }
 
   void Start() {
     for (const int socket : sockets_) {
@@ -148,6 +151,11 @@ class GrpcListener::Impl {
   int port() const { return port_; }
 
  private:
+  struct Taker {
+    std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor;
+    ReadMeter::OnSpent on_spent;
+  };
+
   size_t Limit() const {
     rlimit files{RLIM_INFINITY, RLIM_INFINITY};
     getrlimit(RLIMIT_NOFILE, &files);
@@ -179,24 +187,26 @@ class GrpcListener::Impl {
     (void)SetOption(connection, IPPROTO_TCP, TCP_NODELAY, 1);
     (void)SetOption(connection, IPPROTO_TCP, TCP_USER_TIMEOUT, options_.unacknowledged_ms_max);
     if (options_.divert && options_.divert(connection)) return;
-    if (options_.on_spent) ReadMeter::Attach(connection, port_, options_.on_spent);
+    const Taker& taker = takers_[handed_over_++ % takers_.size()];
+    if (taker.on_spent) ReadMeter::Attach(connection, port_, taker.on_spent);
     grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters parameters;
     parameters.listener_fd = socket;
     parameters.fd = connection;
-    server_->HandleNewConnection(&parameters);
+    taker.acceptor->HandleNewConnection(&parameters);
   }
 
   const Options options_;
   const int port_;
   std::vector<int> sockets_;
-  const std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> server_;
+  std::vector<Taker> takers_;
+  std::atomic<size_t> handed_over_ = 0;
   OpenConnections open_;
   std::atomic<bool> stopping_ = false;
   std::vector<std::jthread> threads_;
 };
 
-absl::StatusOr<std::unique_ptr<GrpcListener>> GrpcListener::Open(Options options,
-                                                                 grpc::ServerBuilder* builder) {
+absl::StatusOr<std::unique_ptr<GrpcListener>> GrpcListener::Open(
+    Options options, const std::vector<Server>& servers) {
   const absl::string_view address = options.address;
   const size_t colon = address.rfind(':');
   int port = 0;
@@ -205,7 +215,7 @@ absl::StatusOr<std::unique_ptr<GrpcListener>> GrpcListener::Open(Options options
   }
   GRAPHDB_ASSIGN_OR_RETURN(std::vector<int> sockets, Listen(address.substr(0, colon), port));
   return std::unique_ptr<GrpcListener>(new GrpcListener(
-      std::make_unique<Impl>(std::move(options), port, std::move(sockets), builder)));
+      std::make_unique<Impl>(std::move(options), port, std::move(sockets), servers)));
 }
 
 GrpcListener::GrpcListener(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}

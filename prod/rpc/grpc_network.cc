@@ -120,12 +120,11 @@ absl::StatusOr<std::unique_ptr<GrpcNetwork>> GrpcNetwork::Start(GrpcNetworkOptio
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   builder.SetResourceQuota(grpc::ResourceQuota("peers").Resize(kBufferBytesMax));
   builder.SetMaxReceiveMessageSize(kFrameBytesMax);
-  const absl::Status started =
-      impl->service->Start(&builder, {.address = in.listen_address,
-                                      .credentials = ServerCredentials(in.server_tls),
-                                      .connections_max = kConnectionsMax,
-                                      .files_share = 4,
-                                      .unacknowledged_ms_max = kKeepaliveMs});
+  const absl::Status started = impl->service->Start(&builder, ServerCredentials(in.server_tls),
+                                                    {.address = in.listen_address,
+                                                     .connections_max = kConnectionsMax,
+                                                     .files_share = 4,
+                                                     .unacknowledged_ms_max = kKeepaliveMs});
   if (!started.ok()) {
     return absl::UnavailableError(absl::StrCat("raft.raft_addr: cannot listen on ",
                                                in.listen_address, ": ", started.message()));

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "prod/rpc/service_rules.h"
@@ -63,15 +64,16 @@ class HealthService::Watch final : public ServerCall {
   std::optional<HealthCheckResponse::ServingStatus> sent_;
 };
 
-HealthService::HealthService(CallPort* port)
+HealthService::HealthService(CallPort* port, std::function<bool()> is_responsive)
     : port_(port),
+      is_responsive_(std::move(is_responsive)),
       check_(port->Add(kHealthServiceName, "Check")),
       watch_(port->Add(kHealthServiceName, "Watch")) {}
 
 HealthCheckResponse HealthService::StatusOf(const std::string& service) const {
   HealthCheckResponse response;
-  response.set_status(serving_ && !stopped_ ? HealthCheckResponse::SERVING
-                                            : HealthCheckResponse::NOT_SERVING);
+  const bool serves = serving_ && !stopped_ && (!is_responsive_ || is_responsive_());
+  response.set_status(serves ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING);
   if (!service.empty() && service != kGraphServiceName) {
     response.set_status(HealthCheckResponse::SERVICE_UNKNOWN);
   }

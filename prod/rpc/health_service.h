@@ -6,6 +6,7 @@
 // Private to prod/rpc. The loop's thread only.
 #pragma once
 
+#include <functional>
 #include <set>
 #include <string>
 
@@ -18,7 +19,8 @@ inline constexpr char kHealthServiceName[] = "grpc.health.v1.Health";
 
 class HealthService {
  public:
-  explicit HealthService(CallPort* port);
+  // `is_responsive` is as in ClientService::Options.
+  HealthService(CallPort* port, std::function<bool()> is_responsive);
 
   // Requires a started server.
   void Start();
@@ -33,6 +35,7 @@ class HealthService {
   grpc::health::v1::HealthCheckResponse StatusOf(const std::string& service) const;
 
   CallPort* const port_;
+  const std::function<bool()> is_responsive_;
   const int check_;
   const int watch_;
   std::set<Watch*> watches_;

@@ -110,12 +110,12 @@ void LoginGate::Visitor::NoteLogin() {
 
 void LoginGate::OnSpent(std::shared_ptr<ReadMeter> meter) {
   loop_->Post("client.credit", [this, meter = std::move(meter)] {
-    if (!loop_->has_network_threads() || !required()) return Review(*meter);
+    if (!required()) return Review(*meter);
     ReviewWhenSettled(meter, entered_ + kCallsBeforeReviewMax);
   });
 }
 
-// With network threads, the calls in the bytes that have been read reach the gate a few at a time.
+// If another loop's thread has read the bytes, their calls reach the gate a few at a time.
 // More credit before they have all been counted would let them pile up inside gRPC.
 // NOLINTNEXTLINE(misc-no-recursion): the callback does not run on the caller's stack.
 void LoginGate::ReviewWhenSettled(std::shared_ptr<ReadMeter> meter, uint64_t entered_max) {
@@ -129,7 +129,7 @@ void LoginGate::ReviewWhenSettled(std::shared_ptr<ReadMeter> meter, uint64_t ent
     if (entered_ == before || entered_ >= entered_max) return Review(*meter);
     ReviewWhenSettled(meter, entered_max);
   };
-  loop_->AfterOperations(NetworkLane::kClients, "client.credit", std::move(review));
+  loop_->AfterCompletions("client.credit", std::move(review));
 }
 
 // As an event, so that reads whose bytes have already arrived complete first.

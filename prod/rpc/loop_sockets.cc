@@ -1,9 +1,12 @@
 #include "prod/rpc/loop_sockets.h"
 
+#include <poll.h>
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -14,6 +17,7 @@
 #include <mutex>
 #include <utility>
 
+#include "core/base/check.h"
 #include "prod/rpc/grpc_version.h"
 
 namespace graphdb::prod {
@@ -76,7 +80,15 @@ class LoopSockets::Context : public asio::io_context {
   using asio::io_context::shutdown;
 
   const asio::executor_work_guard<executor_type> work{get_executor()};
-  uint64_t event = 0;
+
+  int OwnDescriptor() {
+    const asio::steady_timer creates_the_reactor(*this);
+    return DescriptorPolledBy([this] { poll(); });
+  }
+
+  uint64_t event = 0;  // after Attach
+  // After Standalone: Asio's descriptor, and that of Interrupt.
+  std::array<pollfd, 2> awaited{{{-1, POLLIN, 0}, {-1, POLLIN, 0}}};
 };
 
 LoopSockets::LoopSockets() : context_(std::make_unique<Context>()) {}
@@ -85,8 +97,7 @@ std::unique_ptr<LoopSockets> LoopSockets::Attach(absl::FunctionRef<void()> poll_
                                                  std::function<void()> wake) {
   std::unique_ptr<LoopSockets> sockets(new LoopSockets);
   Context& context = *sockets->context_;
-  const asio::steady_timer creates_the_reactor(context);
-  const int own = DescriptorPolledBy([&context] { context.poll(); });
+  const int own = context.OwnDescriptor();
   const int polled = DescriptorPolledBy(poll_grpc);
   Attachments& attached = Attached();
   const std::lock_guard<std::mutex> lock(attached.mutex);
@@ -99,8 +110,30 @@ std::unique_ptr<LoopSockets> LoopSockets::Attach(absl::FunctionRef<void()> poll_
   return sockets;
 }
 
+std::unique_ptr<LoopSockets> LoopSockets::Standalone() {
+  std::unique_ptr<LoopSockets> sockets(new LoopSockets);
+  auto& [own, interrupter] = sockets->context_->awaited;
+  own.fd = sockets->context_->OwnDescriptor();
+  interrupter.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  GRAPHDB_CHECK(own.fd >= 0 && interrupter.fd >= 0) << "cannot wait for sockets";
+  return sockets;
+}
+
+void LoopSockets::Wait(std::optional<Duration> limit) {
+  constexpr int64_t kSecond = 1'000'000'000;
+  const int64_t ns = limit.value_or(Duration()).nanoseconds();
+  const timespec timeout{ns / kSecond, ns % kSecond};
+  std::array<pollfd, 2> awaited = context_->awaited;
+  (void)ppoll(awaited.data(), awaited.size(), limit.has_value() ? &timeout : nullptr, nullptr);
+  eventfd_t calls = 0;
+  if (awaited[1].revents != 0) (void)eventfd_read(awaited[1].fd, &calls);
+}
+
+void LoopSockets::Interrupt() { (void)eventfd_write(context_->awaited[1].fd, 1); }
+
 // Closing Asio's descriptor removes it from gRPC's set.
 LoopSockets::~LoopSockets() {
+  if (context_->awaited[1].fd >= 0) close(context_->awaited[1].fd);
   if (context_->event == 0) return;
   const std::lock_guard<std::mutex> lock(Attached().mutex);
   Attached().wakes.erase(context_->event);

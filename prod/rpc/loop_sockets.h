@@ -7,16 +7,19 @@
 //
 // Invariants:
 //   1. Handlers run only in RunReady.
-//   2. When a socket or timer of the context becomes ready, the thread that polls for gRPC calls
+//   2. After Attach, when a socket or timer of the context becomes ready, the thread that polls for
+//   gRPC calls
 //      `wake`. That may be any thread of the process.
 //
-// The loop's thread only, except for IsRunningHandler.
+// The loop's thread only, except for IsRunningHandler and Interrupt.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "absl/functional/function_ref.h"
+#include "core/env/time.h"
 
 namespace boost::asio {
 class io_context;  // NOLINT(readability-identifier-naming): the name is Boost's.
@@ -29,6 +32,8 @@ class LoopSockets {
   // `poll_grpc` makes gRPC poll once without waiting. Returns null if gRPC does not use epoll.
   static std::unique_ptr<LoopSockets> Attach(absl::FunctionRef<void()> poll_grpc,
                                              std::function<void()> wake);
+  // For a loop that does not wait in gRPC, and calls Wait instead.
+  static std::unique_ptr<LoopSockets> Standalone();
   ~LoopSockets();
   LoopSockets(const LoopSockets&) = delete;
   LoopSockets& operator=(const LoopSockets&) = delete;
@@ -38,6 +43,10 @@ class LoopSockets {
   // any; if so, more may be ready without another call of `wake`.
   bool RunReady();
   bool IsRunningHandler() const;
+  // These two require Standalone. Wait ends when a socket or a timer is ready, after `limit`, or
+  // after a call of Interrupt, which may precede it.
+  void Wait(std::optional<Duration> limit);
+  void Interrupt();
   // Destroys all pending handlers. None runs afterwards.
   void Shutdown();
 

@@ -48,8 +48,8 @@ class TestLog : public env::EventLog {
 class TestNode {
  public:
   TestNode(NodeId self, std::vector<GrpcNetworkOptions::Peer> peers, std::string source = "",
-           bool network_threads = false, const security::KeyPair* authority = nullptr)
-      : loop_(&clock_, network_threads) {
+           bool outside_grpc = false, const security::KeyPair* authority = nullptr)
+      : loop_(&clock_, outside_grpc ? QueueLoop::Waits::kOutsideGrpc : QueueLoop::Waits::kInGrpc) {
     GrpcNetworkOptions options;
     options.self = self;
     options.listen_address = peers[self.value()].address;
@@ -135,9 +135,9 @@ bool Eventually(Condition condition) {
   return false;
 }
 
-// The parameter says whether the loops have network threads.
+// The parameter says whether the loops wait outside gRPC.
 using GrpcNetworkModeTest = ::testing::TestWithParam<bool>;
-INSTANTIATE_TEST_SUITE_P(NetworkThreads, GrpcNetworkModeTest, ::testing::Bool());
+INSTANTIATE_TEST_SUITE_P(OutsideGrpc, GrpcNetworkModeTest, ::testing::Bool());
 
 TEST_P(GrpcNetworkModeTest, AnUrgentMessageOvertakesBulkData) {
   const ReservedPorts ports(2);
@@ -189,8 +189,8 @@ TEST_P(GrpcNetworkModeTest, MessagesArriveWholeAndInOrderAndReconnect) {
 // The parameter says whether the port has TLS.
 class DirectLinkTest : public ::testing::TestWithParam<bool> {
  protected:
-  std::unique_ptr<TestNode> Start(uint32_t node, bool network_threads = false) {
-    return std::make_unique<TestNode>(NodeId(node), peers_, "", network_threads,
+  std::unique_ptr<TestNode> Start(uint32_t node, bool outside_grpc = false) {
+    return std::make_unique<TestNode>(NodeId(node), peers_, "", outside_grpc,
                                       GetParam() ? &authority_ : nullptr);
   }
   static bool BecomesDirect(TestNode& node) {
@@ -241,14 +241,14 @@ TEST_P(DirectLinkTest, MessagesKeepTheirOrderAcrossTheSwitchAndAfterARestart) {
   EXPECT_TRUE(BecomesDirect(*a));
 }
 
-TEST_P(DirectLinkTest, ANodeWithNetworkThreadsStaysOnGrpcInBothDirections) {
+TEST_P(DirectLinkTest, ALoopOutsideGrpcGoesDirectInBothDirections) {
   const auto a = Start(0);
-  const auto b = Start(1, /*network_threads=*/true);
+  const auto b = Start(1, /*outside_grpc=*/true);
   a->SetClusterKey("key");
   b->SetClusterKey("key");
   ASSERT_TRUE(a->SendUntilReceived(NodeId(1), *b, "there"));
   ASSERT_TRUE(b->SendUntilReceived(NodeId(0), *a, "back"));
-  EXPECT_EQ(a->network().counters().direct_peers + b->network().counters().direct_peers, 0u);
+  EXPECT_TRUE(BecomesDirect(*a) && BecomesDirect(*b));
 }
 
 TEST_P(DirectLinkTest, AnUnknownTicketIsRefused) {

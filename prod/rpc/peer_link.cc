@@ -61,11 +61,7 @@ class PeerLink::Attempt : public std::enable_shared_from_this<Attempt> {
     } else if (route_ == Route::kDirect || !link_->TakeBatch(frame.mutable_batch())) {
       return;
     }
-    QueueTag* const tag = write_.Arm(shared_from_this());
-    // A heartbeat does not wait behind the large frames of other links.
-    if (link_->options_.urgent) return stream_->Write(frame, tag);
-    link_->options_.loop->StartOperation(
-        NetworkLane::kPeers, [this, tag, frame = std::move(frame)] { stream_->Write(frame, tag); });
+    stream_->Write(frame, write_.Arm(shared_from_this()));
   }
 
   // A peer of the first release sends no challenge and understands no proof.

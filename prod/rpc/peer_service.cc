@@ -162,12 +162,7 @@ class PeerServiceImpl::Incoming : public std::enable_shared_from_this<Incoming> 
       direct_->Read(&direct_in_, [this](const absl::Status& status) { ReadDirect(status); });
     }
     if (read_.pending() || write_.pending() || OfferTicket()) return;
-    QueueTag* const tag = read_.Arm(shared_from_this());
-    // Heartbeats must not wait for the lane. Nor must a proof, while its connection uses up the
-    // bytes that a stranger may send.
-    if (urgent_ || !has_key_) return stream_.Read(&in_, tag);
-    service_->options_.loop->StartOperation(NetworkLane::kPeers,
-                                            [this, tag] { stream_.Read(&in_, tag); });
+    stream_.Read(&in_, read_.Arm(shared_from_this()));
   }
 
   void Read(bool ok) {
@@ -313,15 +308,18 @@ void PeerServiceImpl::LogRefusal(const std::string& sender, const std::string& w
   options_.log->Log(env::LogLevel::kError, "rpc", absl::StrCat("refused a peer: ", why));
 }
 
-absl::Status PeerServiceImpl::Start(grpc::ServerBuilder* builder, GrpcListener::Options port) {
-  credentials_ = port.credentials;
-  port.on_spent = [this](std::shared_ptr<ReadMeter> meter) {
+absl::Status PeerServiceImpl::Start(grpc::ServerBuilder* builder,
+                                    std::shared_ptr<grpc::ServerCredentials> credentials,
+                                    GrpcListener::Options port) {
+  credentials_ = std::move(credentials);
+  const auto on_spent = [this](std::shared_ptr<ReadMeter> meter) {
     options_.loop->Post("rpc.credit", [this, meter = std::move(meter)] { Review(*meter); });
   };
   if (options_.loop->sockets() != nullptr) {
     port.divert = [this](int descriptor) { return Divert(descriptor); };
   }
-  GRAPHDB_ASSIGN_OR_RETURN(listener_, GrpcListener::Open(std::move(port), builder));
+  GRAPHDB_ASSIGN_OR_RETURN(
+      listener_, GrpcListener::Open(std::move(port), {{builder, credentials_, on_spent}}));
   builder->RegisterService(&service_);
   arrivals_ = builder->AddCompletionQueue();
   server_ = builder->BuildAndStart();

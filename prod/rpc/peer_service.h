@@ -41,7 +41,9 @@ class PeerServiceImpl {
   ~PeerServiceImpl();
 
   // `builder` has the settings of the server. Fails if the port cannot be opened.
-  absl::Status Start(grpc::ServerBuilder* builder, GrpcListener::Options port);
+  absl::Status Start(grpc::ServerBuilder* builder,
+                     std::shared_ptr<grpc::ServerCredentials> credentials,
+                     GrpcListener::Options port);
 
  private:
   class Incoming;

@@ -7,8 +7,10 @@
 #include <atomic>
 #include <chrono>
 #include <mutex>
+#include <thread>
+#include <utility>
 
-#include "prod/rpc/network_threads.h"
+#include "prod/rpc/queue_waiter.h"
 
 namespace graphdb::prod {
 namespace {
@@ -76,15 +78,16 @@ struct QueueLoop::Impl {
   const std::unique_ptr<grpc::ServerCompletionQueue> queue = builder.AddCompletionQueue();
   Waker waker;
   SteadyClock::time_point polled;
-  std::optional<NetworkThreads> threads;
   std::unique_ptr<LoopSockets> sockets;
   std::atomic<bool> sockets_ready = false;
+  std::optional<QueueWaiter> waiter;  // with Waits::kOutsideGrpc
 };
 
-QueueLoop::QueueLoop(env::Clock* clock, bool network_threads)
-    : EventLoop(clock), has_network_threads_(network_threads), impl_(std::make_unique<Impl>()) {
-  if (network_threads) {
-    impl_->threads.emplace(impl_->queue.get());
+QueueLoop::QueueLoop(env::Clock* clock, Waits waits)
+    : EventLoop(clock), impl_(std::make_unique<Impl>()) {
+  if (waits == Waits::kOutsideGrpc) {
+    impl_->sockets = LoopSockets::Standalone();
+    impl_->waiter.emplace(queue(), [this] { sockets()->Interrupt(); });
     return;
   }
   impl_->sockets = LoopSockets::Attach([this] { RunTags(Duration()); },
@@ -96,8 +99,9 @@ QueueLoop::QueueLoop(env::Clock* clock, bool network_threads)
 
 QueueLoop::~QueueLoop() {
   DropAll();
-  if (has_network_threads_) {
-    impl_->threads.reset();
+  if (impl_->waiter.has_value()) {
+    impl_->waiter.reset();
+    impl_->sockets.reset();
     return;
   }
   impl_->waker.Close();
@@ -112,21 +116,16 @@ grpc::ServerCompletionQueue* QueueLoop::queue() { return impl_->queue.get(); }
 grpc::ServerBuilder* QueueLoop::builder() { return &impl_->builder; }
 LoopSockets* QueueLoop::sockets() { return impl_->sockets.get(); }
 
-void QueueLoop::HandOver(NetworkLane lane, Callback start) {
-  impl_->threads->Add(lane, std::move(start));
-}
-
-void QueueLoop::AfterOperations(NetworkLane lane, const char* kind, Callback callback) {
+void QueueLoop::AfterCompletions(const char* kind, Callback callback) {
   auto fence = std::make_unique<QueueFence>(
       [this, kind, callback = std::move(callback)]() mutable { Post(kind, std::move(callback)); });
-  StartOperation(lane,
-                 [this, fence = std::move(fence)]() mutable { fence.release()->Enter(queue()); });
+  fence.release()->Enter(queue());
 }
 
 void QueueLoop::Wake() {
-  if (has_network_threads_) return impl_->threads->Wake();
   // Poll does not wait after a handler has run.
-  if (sockets() == nullptr || !sockets()->IsRunningHandler()) impl_->waker.Ring(queue());
+  if (sockets() != nullptr && sockets()->IsRunningHandler()) return;
+  impl_->waiter.has_value() ? sockets()->Interrupt() : impl_->waker.Ring(queue());
 }
 
 // An event may have completed an operation on a socket at once, for which no wake-up comes.
@@ -135,16 +134,21 @@ void QueueLoop::Poll(std::optional<Duration> wait) {
     NoteAwake();
     wait = Duration();
   }
+  if (impl_->waiter.has_value()) return PollOutsideGrpc(wait);
   RunTags(wait);
   if (impl_->sockets_ready.exchange(false)) sockets()->RunReady();
 }
 
-void QueueLoop::RunTags(std::optional<Duration> wait) {
-  if (has_network_threads_) {
-    return impl_->threads->RunTags(wait, [&] {
-      if (wait != Duration()) NoteAwake();
-    });
+void QueueLoop::PollOutsideGrpc(std::optional<Duration> wait) {
+  if (wait != Duration()) {
+    sockets()->Wait(wait);
+    NoteAwake();
+    sockets()->RunReady();
   }
+  impl_->waiter->RunTags();
+}
+
+void QueueLoop::RunTags(std::optional<Duration> wait) {
   int empty_calls = SteadyClock::now() - impl_->polled > kLongGap ? kEmptyCallsAfterGap : 1;
   for (int tags = 0; tags < kTagsPerPollMax && empty_calls > 0; wait = Duration()) {
     void* tag = nullptr;
@@ -162,7 +166,14 @@ void QueueLoop::RunTags(std::optional<Duration> wait) {
 }
 
 void QueueLoop::RunTagsUntil(absl::FunctionRef<bool()> done) {
-  while (!done()) RunTags(kShutdownPoll);
+  while (!done()) {
+    if (!impl_->waiter.has_value()) {
+      RunTags(kShutdownPoll);
+      continue;
+    }
+    std::this_thread::sleep_for(std::chrono::nanoseconds(kShutdownPoll.nanoseconds()));
+    impl_->waiter->RunTags();
+  }
 }
 
 }  // namespace graphdb::prod

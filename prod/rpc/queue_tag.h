@@ -7,9 +7,6 @@
 
 namespace graphdb::prod {
 
-// Which of the network threads starts an operation. A large response must not delay replication.
-enum class NetworkLane { kClients, kPeers };
-
 class QueueTag {
  public:
   // `ok` is the queue's verdict on the operation. The tag may destroy itself.

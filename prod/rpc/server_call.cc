@@ -42,8 +42,7 @@ void ServerCall::Accepted(bool ok) {
 void ServerCall::Read() {
   if (finished_) return;
   BeginRead();
-  QueueTag* const tag = received_.Arm(shared_from_this());
-  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag] { stream_.Read(&buffer_, tag); });
+  stream_.Read(&buffer_, received_.Arm(shared_from_this()));
 }
 
 void ServerCall::Received(bool ok) {
@@ -69,25 +68,18 @@ bool ServerCall::ParseSmall(RawMessage& message, google::protobuf::MessageLite* 
 
 void ServerCall::Write(const google::protobuf::MessageLite& message) {
   if (finished_) return;
-  QueueTag* const tag = written_.Arm(shared_from_this());
-  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag, bytes = Serialize(message)] {
-    stream_.Write(bytes, tag);
-  });
+  stream_.Write(Serialize(message), written_.Arm(shared_from_this()));
 }
 
 void ServerCall::WriteLast(const google::protobuf::MessageLite& message) {
   if (!MarkFinished()) return;
-  QueueTag* const tag = written_.Arm(shared_from_this());
-  port_->loop_->StartOperation(NetworkLane::kClients, [this, tag, bytes = Serialize(message)] {
-    stream_.WriteAndFinish(bytes, grpc::WriteOptions(), grpc::Status::OK, tag);
-  });
+  stream_.WriteAndFinish(Serialize(message), grpc::WriteOptions(), grpc::Status::OK,
+                         written_.Arm(shared_from_this()));
 }
 
 void ServerCall::Finish(const grpc::Status& status) {
   if (!MarkFinished()) return;
-  QueueTag* const tag = written_.Arm(shared_from_this());
-  port_->loop_->StartOperation(NetworkLane::kClients,
-                               [this, tag, status] { stream_.Finish(status, tag); });
+  stream_.Finish(status, written_.Arm(shared_from_this()));
 }
 
 void ServerCall::Closed(bool) {

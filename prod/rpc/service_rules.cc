@@ -26,6 +26,22 @@ constexpr int kKeepaliveTimeoutMs = 7'000;
 // Of all connections together. Near it, gRPC slows senders and then ends streams.
 constexpr size_t kBufferBytesMax = size_t{1} << 30;
 
+void SetArguments(grpc::ServerBuilder* builder) {
+  builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
+  // RawMessage decompresses within the limit. gRPC would do so without any.
+  builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
+  // The probe would enlarge the window of a stream that nobody reads to megabytes.
+  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
+  builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
+  builder->SetMaxSendMessageSize(-1);
+  builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
+  builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
+}
+
 // The operation of a unary call that has none set would reach the node as nonsense.
 bool IsComplete(const v1::ClientRequest& request) {
   for (const v1::ElementOp& op : request.batch().ops()) {
@@ -97,29 +113,18 @@ v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes) {
 }
 
 absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
-    const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
-    ReadMeter::OnSpent on_spent, grpc::ServerBuilder* builder) {
-  builder->AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
-  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 10'000);
-  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
-  builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
-  builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 500);
-  // RawMessage decompresses within the limit. gRPC would do so without any.
-  builder->AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
-  // The probe would enlarge the window of a stream that nobody reads to megabytes.
-  builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  builder->SetMaxReceiveMessageSize(kReceiveBytesMax);
-  builder->SetMaxSendMessageSize(-1);
-  builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnectionMax);
-  builder->AddChannelArgument(GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS, 10'000);
-  builder->SetResourceQuota(grpc::ResourceQuota("clients").Resize(kBufferBytesMax));
+    const std::string& address, const std::vector<GrpcListener::Server>& servers) {
+  grpc::ResourceQuota buffers("clients");
+  buffers.Resize(kBufferBytesMax);
+  for (const GrpcListener::Server& server : servers) {
+    SetArguments(server.builder);
+    server.builder->SetResourceQuota(buffers);
+  }
   return GrpcListener::Open({.address = address,
-                             .credentials = std::move(credentials),
                              .connections_max = kConnectionsMax,
                              .files_share = 2,
-                             .unacknowledged_ms_max = kKeepaliveTimeoutMs,
-                             .on_spent = std::move(on_spent)},
-                            builder);
+                             .unacknowledged_ms_max = kKeepaliveTimeoutMs},
+                            servers);
 }
 
 }  // namespace graphdb::prod

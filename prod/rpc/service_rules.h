@@ -42,7 +42,6 @@ grpc::Status ToGrpc(v1::ErrorInfo error);
 v1::ErrorInfo ReadsTooSlowly(size_t waiting_bytes);
 
 absl::StatusOr<std::unique_ptr<GrpcListener>> OpenClientPort(
-    const std::string& address, std::shared_ptr<grpc::ServerCredentials> credentials,
-    ReadMeter::OnSpent on_spent, grpc::ServerBuilder* builder);
+    const std::string& address, const std::vector<GrpcListener::Server>& servers);
 
 }  // namespace graphdb::prod

@@ -44,7 +44,9 @@ void AddNode(const cluster::Node& node, Sample* sample) {
   sample->adjacency_misses = adjacency.misses;
   sample->adjacency_lists = adjacency.lists;
   sample->adjacency_bytes = adjacency.bytes;
-  const cluster::WorkStats work = node.work();
+}
+
+void AddWork(const cluster::WorkStats& work, Sample* sample) {
   sample->requests_running = work.running;
   sample->requests_waiting_for_memory = work.waiting_for_memory + work.waiting_to_run_again;
   sample->statements_deferred = work.deferred;
@@ -91,7 +93,14 @@ void Monitor::Tick(Instant due) {
 }
 
 void Monitor::Collect(absl::AnyInvocable<void(Sample)> done) {
+  in_.node->CollectWork([this, done = std::move(done)](const cluster::WorkStats& work) mutable {
+    CollectWith(work, std::move(done));
+  });
+}
+
+void Monitor::CollectWith(const cluster::WorkStats& work, absl::AnyInvocable<void(Sample)> done) {
   Sample sample;
+  AddWork(work, &sample);
   sample.node = in_.node_name;
   sample.version = in_.version;
   sample.loop_events = in_.loop->events();

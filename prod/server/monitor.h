@@ -57,6 +57,7 @@ class Monitor {
 
   void Tick(Instant due);
   void Collect(absl::AnyInvocable<void(Sample)> done);
+  void CollectWith(const cluster::WorkStats& work, absl::AnyInvocable<void(Sample)> done);
   // Calls `done` once, with an empty response if the node's answer takes too long.
   void Ask(const v1::AdminRequest& request, Duration wait, const Answer& done);
   void AskMigration(const Answer& done);

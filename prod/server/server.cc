@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <atomic>
+#include <deque>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -28,6 +30,7 @@
 #include "prod/env/thread_pool.h"
 #include "prod/frontend/first_user.h"
 #include "prod/frontend/frontend.h"
+#include "prod/frontend/loop_frontend.h"
 #include "prod/metrics/http_server.h"
 #include "prod/metrics/request_metrics.h"
 #include "prod/metrics/sample.h"
@@ -43,6 +46,7 @@
 #include "prod/server/damage_note.h"
 #include "prod/server/data_folder.h"
 #include "prod/server/disk_space.h"
+#include "prod/server/gateway_threads.h"
 #include "prod/server/import_folder.h"
 #include "prod/server/monitor.h"
 #include "prod/server/options_of_config.h"
@@ -58,6 +62,8 @@ namespace {
 
 constexpr Duration kReadinessEvery = Duration::Milliseconds(100);
 constexpr Duration kExpiryCheckEvery = Duration::Seconds(86'400);
+// The gateway loops stop giving signs of life when the node's loop has stood still for this long.
+constexpr Duration kStandstill = Duration::Seconds(2);
 // For answers that are on their way when the node has drained.
 constexpr Duration kLastAnswers = Duration::Milliseconds(500);
 }  // namespace
@@ -69,18 +75,21 @@ struct Server::Impl {
         admin(std::move(password)),
         log(given.node_id, env::LogLevel::kInfo),
         process(&log),
-        loop(&clock, given.resources.network_threads) {}
+        loop(&clock, given.resources.gateway_loops > 0 ? QueueLoop::Waits::kOutsideGrpc
+                                                       : QueueLoop::Waits::kInGrpc) {}
 
   absl::Status OpenStorage();
   absl::Status OpenNetwork();
   absl::Status StartNode();
   absl::Status OpenServices();
-  absl::Status OpenBolt(const ClientService::Options& like);
+  // The options of the client port for each loop that serves it.
+  std::vector<ClientService::Options> ClientLoops();
+  absl::Status OpenBolt(const std::vector<ClientService::Options>& loops);
   void Handle(v1::ClientRequest request, ClientService::Reply reply, ClientService::Backlog backlog,
               const cluster::Principal& principal);
   // Null stays null.
   std::optional<ServerTls> Reloading(std::optional<ServerTls> TlsMaterial::* port);
-  void AddPorts(Sample* sample) const;
+  void AddPorts(Sample* sample);
   bool IsOpen() const { return !admin.requires_login && node->serves_everybody(); }
   bool LacksFirstUser() const { return admin.requires_login && !node->has_users(); }
   std::string WhyNotReady() const;
@@ -112,6 +121,7 @@ struct Server::Impl {
   std::unique_ptr<GrpcRemote> remote;
   std::unique_ptr<env::CacheFiles> cache_files;
   std::optional<ThreadPool> workers;
+  std::optional<GatewayThreads> gateways;
   backup::Targets backup_targets{config.backup, &loop};
   std::optional<env::Env> env;
   std::unique_ptr<OperatorService> operator_service;
@@ -124,11 +134,13 @@ struct Server::Impl {
   std::optional<FirstUser> first_user;
   std::optional<ThreadPool> login_worker;
   std::optional<Frontend> frontend;
+  std::deque<LoopFrontend> loop_frontends;
   std::unique_ptr<ClientService> service;
   std::unique_ptr<bolt::Server> bolt_server;
   std::unique_ptr<HttpServer> http;
   std::thread signals;
   std::optional<bool> has_users;
+  std::atomic<Instant> last_alive = clock.Monotonic();  // of the node's loop
   bool serving = false;
   bool awaited_shards = false;
   bool draining = false;
@@ -257,6 +269,16 @@ absl::Status Server::Impl::OpenServices() {
                         .has_users = [this] { return node->has_users(); },
                         .node = absl::bind_front(&Impl::Handle, this),
                         .first_user = first_user.has_value() ? &*first_user : nullptr});
+  std::vector<ClientService::Options> loops = ClientLoops();
+  if (config.bolt.has_value()) GRAPHDB_RETURN_IF_ERROR(OpenBolt(loops));
+  GRAPHDB_ASSIGN_OR_RETURN(service, ClientService::StartOnAll(std::move(loops)));
+  if (!config.metrics.listen_addr.has_value()) return absl::OkStatus();
+  const config::HostPort& address = *config.metrics.listen_addr;
+  GRAPHDB_ASSIGN_OR_RETURN(http, HttpServer::Start(address.host, address.port, monitor->Pages()));
+  return absl::OkStatus();
+}
+
+std::vector<ClientService::Options> Server::Impl::ClientLoops() {
   ClientService::Options options;
   options.listen_address = config.grpc.listen_addr.ToString();
   options.tls = Reloading(&TlsMaterial::grpc);
@@ -272,29 +294,42 @@ absl::Status Server::Impl::OpenServices() {
   options.operation_observer = [this](bool write, int code, int64_t microseconds) {
     request_metrics.CountOperation(write, code, microseconds);
   };
-  if (config.bolt.has_value()) GRAPHDB_RETURN_IF_ERROR(OpenBolt(options));
-  GRAPHDB_ASSIGN_OR_RETURN(service, ClientService::Start(std::move(options)));
-  if (!config.metrics.listen_addr.has_value()) return absl::OkStatus();
-  const config::HostPort& address = *config.metrics.listen_addr;
-  GRAPHDB_ASSIGN_OR_RETURN(http, HttpServer::Start(address.host, address.port, monitor->Pages()));
-  return absl::OkStatus();
+  if (gateways->gateway_loops() == 0) return {options};
+  options.is_responsive = [this] { return clock.Monotonic() - last_alive.load() < kStandstill; };
+  std::vector<ClientService::Options> loops;
+  for (env::LoopId id(1); id.value() <= gateways->gateway_loops(); id = id.Next()) {
+    const LoopFrontend* const own = &loop_frontends.emplace_back(LoopFrontend::Options{
+        &node->client_loop(id), &*frontend, admin.requires_login, IsStatusStatement});
+    options.loop = &gateways->loop(id);
+    options.workers = gateways->EnvOf(id).workers;
+    options.origin_handler = absl::bind_front(&LoopFrontend::Handle, own);
+    options.login_handler = absl::bind_front(&LoopFrontend::LogIn, own);
+    options.requires_login = [own] { return !own->ServesEverybody(); };
+    loops.push_back(options);
+  }
+  return loops;
 }
 
-absl::Status Server::Impl::OpenBolt(const ClientService::Options& like) {
+absl::Status Server::Impl::OpenBolt(const std::vector<ClientService::Options>& loops) {
   const config::HostPort& address = config.bolt->listen_addr;
   bolt::Site site{config.bolt->allowed_origins, config.bolt->advertised_addr.ToString()};
   if (config.bolt->console) site.files = console::Files();
-  GRAPHDB_ASSIGN_OR_RETURN(
-      bolt_server,
-      bolt::Server::Start({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, &loop,
-                           like.origin_handler, like.observer, like.operation_observer,
-                           std::move(site), like.memory, loop.sockets()}));
+  std::vector<bolt::Server::Options> all;
+  for (const ClientService::Options& like : loops) {
+    all.push_back({address.host, address.port, Reloading(&TlsMaterial::bolt), &clock, like.loop,
+                   like.origin_handler, like.observer, like.operation_observer, site, like.memory,
+                   like.loop->sockets()});
+    all.back().is_responsive = like.is_responsive;
+  }
+  GRAPHDB_ASSIGN_OR_RETURN(bolt_server, bolt::Server::StartOnAll(std::move(all)));
   log.Log(env::LogLevel::kInfo, "server",
           absl::StrCat("listening for Bolt on ", address.ToString()));
   return absl::OkStatus();
 }
 
-void Server::Impl::AddPorts(Sample* sample) const {
+void Server::Impl::AddPorts(Sample* sample) {
+  sample->gateway_loops = gateways->gateway_loops();
+  sample->gateway_cpu_seconds = gateways->CpuSeconds();
   sample->worker_jobs_queued = workers->queued();
   sample->write_stall = kv->Stalled();
   if (grpc_network == nullptr) return;
@@ -378,6 +413,7 @@ std::string Server::Impl::WhyNotReady() const {
 }
 
 void Server::Impl::WatchReadiness() {
+  last_alive = clock.Monotonic();
   if (first_user.has_value()) first_user->Tick();
   const bool now = node->ready() && !draining && !LacksFirstUser();
   service->SetServing(now && WhyNotReady().empty());
@@ -429,11 +465,13 @@ Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Server::~Server() {
   // Stops from the outside in; a dropped reply ends its call.
+  if (impl_->gateways.has_value()) impl_->gateways->Stop();
   if (impl_->bolt_server != nullptr) impl_->bolt_server->Stop();
   if (impl_->workers.has_value()) impl_->workers->Stop();
   if (impl_->login_worker.has_value()) impl_->login_worker->Stop();
   impl_->backup_targets.Stop();
   impl_->loop.DropAll();
+  if (impl_->gateways.has_value()) impl_->gateways->DropAll();
   if (impl_->remote != nullptr) impl_->remote->Stop();
   if (impl_->http != nullptr) impl_->http.reset();
   impl_->service.reset();
@@ -470,6 +508,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
       impl.process, impl.remote.get(), &*impl.workers,
       config.import_dir.empty() && config.import_urls.empty() ? nullptr : &impl.import_folder,
       &impl.backup_targets, impl.cache_files.get()});
+  impl.gateways.emplace(config.resources.gateway_loops, impl.env->OfNodeLoop(), impl.loop,
+                        *impl.workers);
+  if (impl.gateways->gateway_loops() > 0) impl.env->loops = &*impl.gateways;
   GRAPHDB_RETURN_IF_ERROR(impl.StartNode());
   GRAPHDB_RETURN_IF_ERROR(impl.OpenServices());
   impl.WatchReadiness();
@@ -482,7 +523,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const config::Config& conf
 void Server::Run() {
   impl_->signals = std::thread([this] { impl_->WaitForSignals(); });
   impl_->signals.detach();  // it waits for a second signal until the process ends
+  impl_->gateways->Start();
   impl_->loop.Run();
+  impl_->gateways->Stop();
   // RocksDB flushes when it is closed, so the next start has no entries to apply again.
   impl_->write_back->Drain().IgnoreError();
   impl_->log.Log(env::LogLevel::kInfo, "server", "stopped");

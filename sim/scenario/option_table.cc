@@ -240,6 +240,7 @@ constexpr Option kTable[] = {
     Node<&NodeKnobs::log_pace_us>("log-pace-us", 0, 1'000'000),
     Node<&NodeKnobs::verdict_sample>("verdict-sample", 0, kAny32),
     Node<&NodeKnobs::write_back_keys>("write-back", 0, kAny32),
+    Node<&NodeKnobs::gateway_loops>("gateway-loops", 0, 64),
     Node<&NodeKnobs::inline_expression_work>("inline-work", 0, kAny32),
     Node<&NodeKnobs::result_backlog_bytes>("result-backlog", 0, kAny32),
     Node<&NodeKnobs::memory_budget_bytes>("memory-budget", 1u << 16, kAny),

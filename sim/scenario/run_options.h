@@ -116,6 +116,7 @@ struct NodeKnobs {
   uint32_t log_pace_us = 0;      // likewise
   uint32_t verdict_sample = 0;   // likewise
   uint32_t write_back_keys = 0;  // likewise; as in storage::WriteBackLimits, and 0 means no table
+  uint32_t gateway_loops = 0;
   uint64_t inline_expression_work = 100'000;
   uint64_t result_backlog_bytes = 1u << 20;
   uint64_t memory_budget_bytes = 1u << 30;  // as in cluster::NodeOptions

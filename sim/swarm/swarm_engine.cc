@@ -55,6 +55,8 @@ void DrawApplying(RunOptions* options) {
   options->knobs.write_back_keys = kTableKeys[rng.Below(std::size(kTableKeys))];
   options->knobs.verdict_sample = kSamples[rng.Below(std::size(kSamples))];
   if (rng.Chance(2, 3)) options->knobs.log_pace_us = 2'000;
+  constexpr uint32_t kGatewayLoops[] = {0, 0, 0, 1, 2, 4};
+  options->knobs.gateway_loops = kGatewayLoops[rng.Below(std::size(kGatewayLoops))];
 }
 
 // Every site is off in most runs, so that each is tried beside few others.

@@ -10,6 +10,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/cluster/node/node.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/entry_load.h"
@@ -19,6 +20,7 @@
 #include "core/txn/leader/shard_leader.h"
 #include "proto/shard.pb.h"
 #include "sim/env/mixing.h"
+#include "sim/world/client_loops.h"
 #include "sim/world/world_watcher.h"
 
 namespace graphdb::sim {
@@ -221,7 +223,7 @@ std::optional<size_t> UnsteadyReader() {
 class ClusterProgram final : public Program, public RaftReplicas {
  public:
   ClusterProgram(cluster::NodeOptions options, env::Env& env)
-      : clock_(env.clock), node_(std::move(options), env) {}
+      : clock_(env.clock), node_(std::move(options), env), clients_(node_, env) {}
 
   absl::Status Start() override { return node_.Start(); }
 
@@ -234,9 +236,7 @@ class ClusterProgram final : public Program, public RaftReplicas {
   }
 
   void HandleStream(v1::ClientRequest request, Reply reply, Backlog backlog) override {
-    // Passwords are checked in prod, so here the name suffices.
-    const cluster::Principal principal{.user = request.credentials().user()};
-    node_.HandleClient(std::move(request), std::move(reply), std::move(backlog), principal);
+    clients_.Handle(std::move(request), std::move(reply), std::move(backlog));
   }
 
   std::string AppliedRecordKey(ShardId group) const override {
@@ -260,7 +260,11 @@ class ClusterProgram final : public Program, public RaftReplicas {
   void HandLeadership(ShardId group, NodeId to) override { node_.HandLeadership(group, to); }
 
   void Drain(Duration limit, absl::AnyInvocable<void()> done) override {
-    node_.Drain(limit, std::move(done));
+    node_.Drain(limit, [this, end = clock_.Monotonic() + limit, done = std::move(done)]() mutable {
+      GRAPHDB_CHECK(clock_.Monotonic() >= end || node_.work().running == 0)
+          << "a drain has ended early while requests run";
+      done();
+    });
   }
 
   void VisitReplicas(absl::FunctionRef<void(const ReplicaView&)> visit) const override {
@@ -343,6 +347,7 @@ class ClusterProgram final : public Program, public RaftReplicas {
 
   env::Clock& clock_;
   cluster::Node node_;
+  ClientLoops clients_;
 };
 
 }  // namespace

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "sim/env/sim_cache_files.h"
+#include "sim/env/sim_loops.h"
 #include "sim/env/sim_workers.h"
 #include "sim/world/world.h"
 #include "sim/world/write_back_engine.h"
@@ -31,7 +33,12 @@ struct World::Incarnation {
         cache_files(slot.saved_cache, slot.disk_faults, workers,
                     streams.Stream("sim.cache_files", 0)),
         env{clock,   scheduler, network,           disk,    *kv,         streams, log, process,
-            nullptr, &workers,  &world.csv_files_, &stores, &cache_files} {}
+            nullptr, &workers,  &world.csv_files_, &stores, &cache_files} {
+    const RunOptions& options = world.options_;
+    if (options.knobs.gateway_loops == 0) return;
+    env.loops = &loops.emplace(scheduler, env.OfNodeLoop(), options.knobs.gateway_loops,
+                               options.worker_delay_max);
+  }
 
   std::unique_ptr<SimEngine> OpenEngine(Slot& slot, size_t write_back_keys) {
     auto engine = slot.engine_store->Open(scheduler, streams.Stream("sim.kv", 0), slot.kv_faults);
@@ -52,6 +59,7 @@ struct World::Incarnation {
   SimWorkers workers;
   SimObjectStores stores;
   SimCacheFiles cache_files;
+  std::optional<SimLoops> loops;
   env::Env env;
   std::unique_ptr<Program> program;
 };

@@ -85,18 +85,6 @@ std::shared_ptr<const graph::Catalog> CatalogCache::Shared() {
   return shared_;
 }
 
-const graph::Catalog& CatalogCache::For(std::shared_ptr<const graph::GraphStatistics> statistics) {
-  const std::vector<graph::IndexDefinition>& indexes = Get().indexes;
-  const bool differs =
-      std::exchange(image_revision_, revision_) != revision_ && of_image_.indexes != indexes;
-  if (differs) of_image_.indexes = indexes;
-  if (of_image_.of_image != statistics || differs) {
-    ++of_image_.version;
-    of_image_.of_image = std::move(statistics);
-  }
-  return of_image_;
-}
-
 void CatalogCache::ReadCounts() {
   shard::CountMap counts;
   int64_t held = 0;

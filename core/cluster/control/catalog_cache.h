@@ -20,8 +20,6 @@ class CatalogCache {
   const graph::Catalog& Get();
   // A copy that never changes, so that a worker may read it.
   std::shared_ptr<const graph::Catalog> Shared();
-  // The same as Get for the plans on an image with these statistics.
-  const graph::Catalog& For(std::shared_ptr<const graph::GraphStatistics> statistics);
 
  private:
   void FollowSchema(const v1::Schema& schema);
@@ -29,10 +27,8 @@ class CatalogCache {
 
   const Context& context_;
   graph::Catalog catalog_;  // its counts are those at the last change of its version
-  graph::Catalog of_image_;
   std::shared_ptr<const graph::Catalog> shared_;
-  uint64_t revision_ = 0;        // of the schema in `catalog_`
-  uint64_t image_revision_ = 0;  // likewise, in `of_image_`
+  uint64_t revision_ = 0;  // of the schema in `catalog_`
   std::optional<Instant> counted_at_;
 };
 

@@ -111,10 +111,12 @@ void Explain(const v1::MigrationRoute& route, v1::ErrorInfo* error) {
 
 class ClientEntry::Impl {
  public:
-  Impl(const Context& context, Gateway& gateway)
-      : context_(context), gateway_(gateway), store_(context), link_(context) {}
+  Impl(const Context& context, Gateways& gateways)
+      : context_(context), gateways_(gateways), store_(context), link_(context) {}
 
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
+  bool ShiftsReads() { return IsActive(store_.Known()) && !store_.Known().cluster_is_primary(); }
+  void ExplainRedirect(v1::ErrorInfo* error) const { Explain(OwnRoute(context_), error); }
 
  private:
   // Each returns the last response, and passes the others to `reply`.
@@ -127,7 +129,8 @@ class ClientEntry::Impl {
   void ReportLater();
 
   const Context& context_;
-  Gateway& gateway_;
+  Gateways& gateways_;
+  Gateway& gateway_ = gateways_.own();
   StateStore store_;
   Link link_;
   uint64_t reads_ = 0;
@@ -151,19 +154,16 @@ void ClientEntry::Impl::Run(v1::ClientRequest request, Reply reply, Backlog back
                         "routing.read_at is only for the two sides of a live migration"));
     return;
   }
-  const bool follows = IsActive(state) && !state.cluster_is_primary();
-  if (follows && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
+  if (ShiftsReads() && request.routing().read_at() == 0 && gateway_.OnlyReads(request)) {
     const auto shared = std::make_shared<Reply>(std::move(reply));
     Spawn(ShiftedRead(std::move(request), shared.get(), std::move(backlog)),
           [shared](v1::ClientResponse last) { (*shared)(std::move(last)); });
     return;
   }
-  gateway_.Run(
+  gateways_.Run(
       std::move(request),
       [this, reply = std::move(reply)](v1::ClientResponse response) mutable {
-        if (response.error().has_redirect()) {
-          Explain(OwnRoute(context_), response.mutable_error());
-        }
+        if (response.error().has_redirect()) ExplainRedirect(response.mutable_error());
         reply(std::move(response));
       },
       std::move(backlog), std::move(user));
@@ -293,12 +293,15 @@ void ClientEntry::Impl::ReportLater() {
   });
 }
 
-ClientEntry::ClientEntry(const control::Context& context, Gateway& gateway)
-    : impl_(std::make_unique<Impl>(context, gateway)) {}
+ClientEntry::ClientEntry(const control::Context& context, Gateways& gateways)
+    : impl_(std::make_unique<Impl>(context, gateways)) {}
 ClientEntry::~ClientEntry() = default;
 
 void ClientEntry::Run(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user) {
   impl_->Run(std::move(request), std::move(reply), std::move(backlog), std::move(user));
 }
+
+bool ClientEntry::ShiftsReads() const { return impl_->ShiftsReads(); }
+void ClientEntry::ExplainRedirect(v1::ErrorInfo* error) const { impl_->ExplainRedirect(error); }
 
 }  // namespace graphdb::cluster::live

@@ -8,18 +8,22 @@
 #include <string>
 
 #include "core/cluster/control/context.h"
-#include "core/cluster/statement/gateway.h"
+#include "core/cluster/loops/gateways.h"
 
 namespace graphdb::cluster::live {
 
 class ClientEntry {
  public:
-  ClientEntry(const control::Context& context, Gateway& gateway);
+  ClientEntry(const control::Context& context, Gateways& gateways);
   ~ClientEntry();
 
   // As Gateway::Run.
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
            std::string user = {});
+  // Whether Run decides for each read which side answers it.
+  bool ShiftsReads() const;
+  // Adds the other side to an error that has a redirect.
+  void ExplainRedirect(v1::ErrorInfo* error) const;
 
  private:
   class Impl;

@@ -18,19 +18,28 @@ ClientGate::ClientGate(const Parts& parts)
       groups_(parts.groups),
       bootstrap_(parts.bootstrap),
       presence_(parts.presence),
-      gateway_(parts.gateway),
+      gateways_(parts.gateways),
       admin_(parts.admin),
       drainer_(parts.drainer),
-      clients_(context_, gateway_) {}
+      clients_(context_, gateways_) {}
 
 void ClientGate::ExpectUsers(uint64_t revision) {
   users_expected_ = std::max(users_expected_, revision);
+  gateways_.Refresh();
 }
 
 bool ClientGate::KnowsUsers() const {
   return groups_.meta().users().revision() >=
          std::max({users_expected_, roster_.record().users_revision(), presence_.users_revision(),
                    context_.router.users_revision()});
+}
+
+Gateways::Admission ClientGate::Admission() const {
+  const bool is_formed =
+      groups_.started() && groups_.HasMajorityOfPeers() && !groups_.map().empty();
+  const bool knows_users = KnowsUsers();
+  return {knows_users, knows_users && is_formed && !presence_.IsAnyDiskLow() &&
+                           !drainer_.started() && !clients_.ShiftsReads()};
 }
 
 v1::ClientResponse ClientGate::Forming() const {
@@ -53,12 +62,12 @@ void ClientGate::Handle(v1::ClientRequest request, Reply reply, Backlog backlog,
     return reply(ErrorResponse(absl::StatusCode::kUnavailable, v1::DRAINING,
                                absl::StrCat(context_.identity.node, " is catching up; try again")));
   }
-  if (auto refusal =
-          CheckAccess(groups_.meta().users(), principal, request, gateway_, &admin::RequiredRole)) {
+  if (auto refusal = CheckAccess(groups_.meta().users(), principal, request, gateways_.own(),
+                                 &admin::RequiredRole)) {
     return reply(*std::move(refusal));
   }
   if (presence_.IsAnyDiskLow() && !GRAPHDB_MUTANT("rule-L7.refuses-writes")) {
-    if (auto refusal = CheckRoom(context_, presence_, request, gateway_)) {
+    if (auto refusal = CheckRoom(context_, presence_, request, gateways_.own())) {
       return reply(*std::move(refusal));
     }
   }

@@ -15,11 +15,11 @@
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/live/client_entry.h"
+#include "core/cluster/loops/gateways.h"
 #include "core/cluster/members/presence.h"
 #include "core/cluster/node/bootstrap.h"
 #include "core/cluster/node/drain.h"
 #include "core/cluster/replica/group_table.h"
-#include "core/cluster/statement/gateway.h"
 #include "core/cluster/topology/roster.h"
 
 namespace graphdb::cluster {
@@ -32,7 +32,7 @@ class ClientGate {
     const GroupTable& groups;
     Bootstrap& bootstrap;
     const Presence& presence;
-    Gateway& gateway;
+    Gateways& gateways;
     Admin& admin;
     const Drainer& drainer;
   };
@@ -45,6 +45,9 @@ class ClientGate {
   void ExpectUsers(uint64_t revision);
   // False while this node knows that its list of users is out of date.
   bool KnowsUsers() const;
+  // For the gateway loops, which admit requests themselves while Handle has nothing to decide.
+  Gateways::Admission Admission() const;
+  const live::ClientEntry& clients() const { return clients_; }
   // Reads of the past that have had no response. The gateway may not know of them yet.
   size_t past_reads() const { return past_reads_; }
 
@@ -58,7 +61,7 @@ class ClientGate {
   const GroupTable& groups_;
   Bootstrap& bootstrap_;
   const Presence& presence_;
-  Gateway& gateway_;
+  Gateways& gateways_;
   Admin& admin_;
   const Drainer& drainer_;
   live::ClientEntry clients_;

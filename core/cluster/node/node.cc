@@ -11,6 +11,7 @@
 #include "core/cluster/admin/admin.h"
 #include "core/cluster/admin/import_yield.h"
 #include "core/cluster/admin/rebuild.h"
+#include "core/cluster/loops/gateways.h"
 #include "core/cluster/members/gray_watch.h"
 #include "core/cluster/members/membership.h"
 #include "core/cluster/members/outage_watch.h"
@@ -41,7 +42,6 @@
 #include "core/cluster/schema/commands.h"
 #include "core/cluster/scrub/scrubber.h"
 #include "core/cluster/statement/access.h"
-#include "core/cluster/statement/gateway.h"
 #include "core/cluster/topology/roster.h"
 #include "core/cluster/topology/router.h"
 
@@ -64,7 +64,7 @@ class Node::Impl final : public PeerHandler,
   absl::Status Start();
   ClientGate& gate() { return gate_; }
   Drainer& drainer() { return drainer_; }
-  Gateway& gateway() { return gateway_; }
+  Gateways& gateways() { return gateways_; }
   const RecordCache& records() const { return guarded_.records(); }
   GroupTable& groups() { return groups_; }
   const scrub::Scrubber& scrubber() const { return scrubber_; }
@@ -152,7 +152,7 @@ class Node::Impl final : public PeerHandler,
   void ExpectUsers(uint64_t revision) override { gate_.ExpectUsers(revision); }
   uint64_t stored_users() const override { return stored_users_.revision(); }
   absl::Status ForceAlone(ShardId group, Term term, std::string command) override;
-  txn::TransactionManager& transactions() override { return gateway_.transactions(); }
+  txn::TransactionManager& transactions() override { return gateways_.own().transactions(); }
   v1::UpgradeHold upgrade_hold() const override { return roster_.upgrade_hold(); }
   void MergeHold(const v1::UpgradeHold& hold, absl::AnyInvocable<void()> saved) override {
     roster_.MergeHold(hold, std::move(saved));
@@ -167,6 +167,7 @@ class Node::Impl final : public PeerHandler,
   void Receive(NodeId from, absl::string_view message, bool has_key);
   void Serve(ShardId group, const std::string& body, const raft::Witness& witness,
              absl::AnyInvocable<void(RpcResponse)> reply);
+  Task<v1::NodeResponse> ServeAtGateways(v1::NodeRequest request);
   void OpenLog();
   void OnLogOpen(absl::StatusOr<raft::RecoveredLog> recovered);
   void StartGroups();
@@ -199,15 +200,15 @@ class Node::Impl final : public PeerHandler,
   GrayWatch gray_{options_, env_, link_, groups_, presence_, membership_};
   DiskWatch disk_{options_, env_};
   Readiness readiness_{groups_};
-  Gateway gateway_{options_, env_, router_};
+  Gateways gateways_{options_, env_, router_};
   Admin admin_{options_, env_, identity_, router_, *this};
   scrub::Scrubber scrubber_{admin_.context(), guarded_.guard(), roster_, presence_, groups_};
   admin::AutoRebuild auto_rebuild_{admin_.context()};
   Handover handover_{groups_, membership_};
-  Drainer drainer_{env_,
-                   [this] { return handover_.Step(gateway_.running() + gate_.past_reads() == 0); }};
+  Drainer drainer_{
+      env_, [this] { return handover_.Step(gateways_.AreIdle() && gate_.past_reads() == 0); }};
   const Condition condition_{scrubber_, disk_, gray_, readiness_, drainer_};
-  ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateway_, admin_, drainer_}};
+  ClientGate gate_{{roster_, groups_, bootstrap_, presence_, gateways_, admin_, drainer_}};
 
   raft::RecoveredLog recovered_;
   // A store id that a crash could still lose must not be known to any peer.
@@ -217,8 +218,10 @@ class Node::Impl final : public PeerHandler,
 
 Node::Impl::Impl(NodeOptions options, env::Env& env)
     : options_(std::move(options)), guarded_(env), env_(guarded_.get()) {
-  gateway_.Attach(admin_.context(), &schema::MakeCommands);
-  transactions().SetMakeWay(admin::MakeWayForWrites(admin_.context()));
+  gateways_.Attach(admin_.context(),
+                   {&schema::MakeCommands, [this] { return gate_.Admission(); },
+                    [this](v1::ErrorInfo* error) { gate_.clients().ExplainRedirect(error); },
+                    admin::MakeWayForWrites(admin_.context())});
 }
 
 // ---- start -----------------------------------------------------------------
@@ -341,6 +344,7 @@ void Node::Impl::StartGroups() {
 void Node::Impl::OnMeta() {
   roster_.Follow(Meta());
   stored_users_.Follow();
+  gateways_.Refresh();
 }
 
 // ---- time ------------------------------------------------------------------
@@ -349,6 +353,7 @@ void Node::Impl::Tick() {
   const Instant due = groups_.Tick();
   gray_.Tick();
   presence_.Tick(disk_.low());
+  gateways_.Refresh();
   env_.scheduler.After(std::max(due - env_.clock.Monotonic(), kTickMin), "node.tick",
                        [this] { Tick(); });
 }
@@ -356,11 +361,12 @@ void Node::Impl::Tick() {
 void Node::Impl::SlowTick() {
   env_.scheduler.After(Membership::kPeriod, "node.slow_tick", [this] { SlowTick(); });
   groups_.log().Tick();
-  gateway_.Tick();
+  gateways_.Tick();
   gray_.Look();
   disk_.Look();
   // Readiness follows the disk at once, so the check of writes must not wait for the next tick.
   if (disk_.low() != presence_.IsDiskLow(options_.self)) presence_.Tick(disk_.low());
+  gateways_.Refresh();
   groups_.SetTakesData(!disk_.at_reserve(), disk_.low() && LacksRoom(admin_.context(), presence_));
   groups_.Maintain(advance_members_);
   scrubber_.Tick();
@@ -393,6 +399,7 @@ void Node::Impl::Receive(NodeId from, absl::string_view message, bool has_key) {
   }
   membership_.NoteHeard(from);
   link_.OnMessage(from, message);
+  gateways_.Refresh();
 }
 
 bool Node::Impl::Accepts(NodeId from, StoreId store) {
@@ -451,10 +458,22 @@ void Node::Impl::Serve(ShardId group, const std::string& body, const raft::Witne
   auto finish = [reply = std::move(reply)](const v1::NodeResponse& answer) mutable {
     reply({.body = answer.SerializeAsString()});
   };
-  if (request.has_statements()) return finish(gateway_.Serve(request.statements()));
-  if (request.has_write()) return gateway_.Serve(request.write(), ready(), std::move(finish));
+  if (request.has_statements() || request.has_write()) {
+    return Spawn(ServeAtGateways(std::move(request)), std::move(finish));
+  }
   if (request.has_scrub()) return scrubber_.Serve(request.scrub(), std::move(finish));
   admin_.Serve(std::move(request), std::move(finish));
+}
+
+Task<v1::NodeResponse> Node::Impl::ServeAtGateways(v1::NodeRequest request) {
+  v1::NodeResponse answer;
+  if (request.has_write()) {
+    *answer.mutable_write() =
+        co_await gateways_.Serve(std::move(*request.mutable_write()), ready());
+  } else {
+    *answer.mutable_statements() = co_await gateways_.Serve(request.statements());
+  }
+  co_return answer;
 }
 
 std::optional<StoreId> Node::Impl::MemberStore(NodeId node) const {
@@ -551,29 +570,14 @@ std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
 const control::Context& Node::context() const { return impl_->context(); }
 
-WorkStats Node::work() const { return impl_->gateway().work(); }
+Gateways& Node::gateways() const { return impl_->gateways(); }
 
 MemoryView Node::memory() const {
-  bool installs = false;
-  impl_->VisitHosts([&installs](const GroupHost& host) { installs |= host.installs_snapshot(); });
-  const txn::TransactionManager::Usage usage = impl_->transactions().usage();
-  return {.meta = impl_->Meta(),
-          .adjacency = impl_->Adjacency(),
-          .nodes = impl_->groups().nodes(),
-          .records = impl_->records(),
-          .installs_snapshot = installs,
-          .open_transactions = impl_->gateway().open_transactions(),
-          .transactions = usage.transactions,
-          .kept_alive = usage.kept_alive,
-          .turns = usage.turns};
-}
-
-void Node::SetStatementListener(StatementListener listener) {
-  impl_->gateway().SetStatementListener(std::move(listener));
-}
-
-void Node::SetImageListener(ImageListener listener) {
-  impl_->gateway().SetImageListener(std::move(listener));
+  MemoryView view{impl_->Meta(), impl_->Adjacency(), impl_->groups().nodes(), impl_->records()};
+  impl_->VisitHosts(
+      [&](const GroupHost& host) { view.installs_snapshot |= host.installs_snapshot(); });
+  AddTransactions(&view);
+  return view;
 }
 
 void Node::VisitGroups(absl::FunctionRef<void(const GroupView&)> visit) const {

@@ -15,7 +15,7 @@
 //   3. A request is answered by exactly one response with `last` set, unless
 //      the node ends first.
 //
-// Deterministic thread only.
+// It belongs to the node's loop (core/env/loops.h), and is made before any loop runs.
 #pragma once
 
 #include <memory>
@@ -29,6 +29,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/cluster/api/client_call.h"
+#include "core/cluster/api/client_loop.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/api/statement_listener.h"
@@ -40,6 +41,8 @@ namespace graphdb::cluster {
 namespace control {
 struct Context;
 }
+
+class Gateways;
 
 class Node {
  public:
@@ -55,6 +58,10 @@ class Node {
 
   void HandleClient(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
                     const Principal& principal = {});
+  // Of a gateway loop. Any thread.
+  ClientLoop& client_loop(env::LoopId id) const;
+  // The loop on which the transaction was begun, as its id says.
+  static env::LoopId LoopOf(const v1::TransactionRef& transaction);
   // Whether requests need a principal. False as well while the node cannot tell; it then serves
   // nobody.
   bool has_users() const;
@@ -82,10 +89,12 @@ class Node {
   // In the order of their numbers, including removed ones.
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
+  void CollectWork(absl::AnyInvocable<void(const WorkStats&)> done);
+  // These four reach into every loop. They are only for the simulator, which has one thread.
   WorkStats work() const;
   MemoryView memory() const;
   void SetImageListener(ImageListener listener);
-  void SetStatementListener(StatementListener listener);
+  void SetStatementListener(const StatementListener& listener);
   // As this node's replica of the meta group has it.
   v1::BackupStatus backup() const;
   // What this node has checked and found.
@@ -106,6 +115,8 @@ class Node {
   class Impl;
 
   const control::Context& context() const;
+  Gateways& gateways() const;
+  void AddTransactions(MemoryView* view) const;
 
   std::unique_ptr<Impl> impl_;
 };

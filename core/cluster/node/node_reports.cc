@@ -1,13 +1,45 @@
 // What a node tells its server program, or the simulator, from the state that admin jobs also see.
+#include <utility>
 #include <vector>
 
 #include "core/cluster/admin/jobs.h"
 #include "core/cluster/backup/state.h"
+#include "core/cluster/loops/gateways.h"
 #include "core/cluster/node/node.h"
 
 namespace graphdb::cluster {
 
 const std::vector<PeerSpec>& Node::peers() const { return context().options.peers; }
+
+ClientLoop& Node::client_loop(env::LoopId id) const { return gateways().client_loop(id); }
+
+env::LoopId Node::LoopOf(const v1::TransactionRef& transaction) {
+  return LoopOfTransaction(transaction);
+}
+
+void Node::CollectWork(absl::AnyInvocable<void(const WorkStats&)> done) {
+  Spawn(gateways().CollectWork(), std::move(done));
+}
+
+WorkStats Node::work() const { return gateways().PeekAtWork(); }
+
+void Node::AddTransactions(MemoryView* view) const {
+  gateways().VisitAll([view](Gateway& gateway) {
+    const txn::TransactionManager::Usage usage = gateway.transactions().usage();
+    view->open_transactions += gateway.open_transactions();
+    view->transactions += usage.transactions;
+    view->kept_alive += usage.kept_alive;
+    view->turns += usage.turns;
+  });
+}
+
+void Node::SetStatementListener(const StatementListener& listener) {
+  gateways().VisitAll([&listener](Gateway& gateway) { gateway.SetStatementListener(listener); });
+}
+
+void Node::SetImageListener(ImageListener listener) {
+  gateways().SetImageListener(std::move(listener));
+}
 
 v1::NodeFitness Node::fitness() const { return context().host.fitness(); }
 

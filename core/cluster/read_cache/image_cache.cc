@@ -34,9 +34,6 @@ constexpr Duration kPauseMin = Duration::Seconds(1);
 // A load that did not fit is tried again, because the disk may have more space by then.
 constexpr Duration kTooLargePause = Duration::Seconds(600);
 constexpr int64_t kPausesPerFailedLoad = 10;  // times its duration
-constexpr Threshold kCallsPerExpectation{"image-expected-calls", 64};
-constexpr Threshold kExpectationsMax{"image-expectations", 1000};
-constexpr size_t kExpectedTextBytesMax = 8u << 10;
 
 constexpr char kOtherOrigin[] =
     "the cluster has been recovered, a node has been replaced, or damage has been found or "
@@ -84,27 +81,11 @@ bool ImageCache::IsEnabled() const {
          transactions_.client().features().unique_keys;
 }
 
-uint64_t ImageCache::ReadsWorthAnImage() const {
+ImageCache::Facts ImageCache::facts() const {
   const uint64_t least =
       uint64_t{context_.options.tuning.image_reads_per_shard} * (8 + context_.options.num_shards);
   const uint64_t for_changes = newest_.has_value() ? last_changes_ * kReadsPerChange : 0;
-  return least + for_changes - std::min(for_changes, missed_);
-}
-
-void ImageCache::NoteReads(absl::string_view text, uint64_t reads) {
-  if (reads < uint64_t{context_.options.tuning.image_reads_per_shard} * 8) return;
-  missed_ += reads;
-  if (reads < ReadsWorthAnImage() || text.size() > kExpectedTextBytesMax) return;
-  if (expected_.size() == kExpectationsMax()) expected_.Clear();
-  expected_[std::string(text)] = {reads, static_cast<uint32_t>(kCallsPerExpectation())};
-}
-
-uint64_t ImageCache::ExpectedReads(absl::string_view text) {
-  Expectation* const known = expected_.empty() || !newest_ ? nullptr : expected_.Find(text);
-  if (known == nullptr) return 0;
-  const uint64_t reads = known->reads;
-  if (--known->calls_left == 0) expected_.Erase(text);
-  return reads < ReadsWorthAnImage() ? 0 : reads;
+  return {generation_, newest_.has_value(), least + for_changes - std::min(for_changes, missed_)};
 }
 
 bool ImageCache::Serves(Need need) const {

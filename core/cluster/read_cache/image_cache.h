@@ -17,7 +17,6 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/base/lookup_map.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/control/catalog_cache.h"
 #include "core/cluster/control/context.h"
@@ -47,6 +46,15 @@ class ImageCache {
     std::string lack;                // why it has no image although one would have paid; or empty
   };
 
+  // What a gateway decides by before it asks for an image.
+  struct Facts {
+    // It changes when an image has been loaded, completed or brought back into use.
+    uint64_t generation = 0;
+    bool has_image = false;
+    // Below this many elements, reading the shards is cheaper than asking each for its changes.
+    uint64_t reads_worth_an_image = 0;
+  };
+
   // The arguments outlive it.
   ImageCache(const control::Context& context, txn::TransactionManager& transactions,
              control::CatalogCache& catalog)
@@ -60,29 +68,17 @@ class ImageCache {
   }
   void Count(const Experience& experience);
   Instant Now() const { return context_.env.clock.Monotonic(); }
-  // It changes when an image has been loaded, completed or brought back into use.
-  uint64_t generation() const { return generation_; }
+  Facts facts() const;
   // The newest image, whatever its timestamp; null if there is none.
   image::ImageRef newest() const { return newest_.has_value() ? newest_->image : nullptr; }
-
-  // Below this many elements, reading the shards is cheaper than asking each for its changes.
-  uint64_t ReadsWorthAnImage() const;
-  // A statement has read so much from the shards.
-  void NoteReads(absl::string_view text, uint64_t reads);
-  // What it has read recently, or 0. A figure lasts for a number of calls and is then measured
-  // anew.
-  uint64_t ExpectedReads(absl::string_view text);
+  // A statement has read so many elements from the shards.
+  void NoteReads(uint64_t reads) { missed_ += reads; }
 
   void SetListener(ImageListener listener) { listener_ = std::move(listener); }
   void Tick();
   void AddStats(WorkStats* stats) const;
 
  private:
-  struct Expectation {
-    uint64_t reads = 0;
-    uint32_t calls_left = 0;
-  };
-
   // kSaved only reads the file and the journals.
   enum class Goal : uint8_t { kSaved, kNodes, kAll };
   struct Loading {
@@ -137,7 +133,6 @@ class ImageCache {
   std::string obstacle_;    // why the last load failed or did not begin
   uint64_t too_large_ = 0;  // the elements of a load that did not fit; 0: none
   uint64_t missed_ = 0;     // elements that statements have read from the shards since an image
-  LookupMap<std::string, Expectation> expected_;  // by the text of a statement
   ReadCacheStats totals_;
 };
 

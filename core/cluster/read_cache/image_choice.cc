@@ -30,8 +30,8 @@ Task<bool> ImageChoice::Begin() {
 Task<bool> ImageChoice::AfterReads(uint64_t elements, bool may_begin_again) {
   if (image_ != nullptr) co_return false;
   reads_ += elements;
-  if (!may_begin_again || reads_ < cache_.ReadsWorthAnImage()) co_return false;
-  if (reads_ < 2 * reads_at_last_try_ && cache_.generation() == generation_at_last_try_)
+  if (!may_begin_again || reads_ < cache_.facts().reads_worth_an_image) co_return false;
+  if (reads_ < 2 * reads_at_last_try_ && cache_.facts().generation == generation_at_last_try_)
     co_return false;
   reads_at_last_try_ = reads_;
   const bool taken = co_await Take(reads_);
@@ -65,12 +65,14 @@ Task<bool> ImageChoice::Take(uint64_t reads) {
     if (!own_writes) co_return Refuse("the transaction has written much, or has deleted a node");
   }
   // EXPLAIN reads nothing, so it needs only the statistics.
-  image::ImageRef image = cache_.newest();
+  image::ImageRef image;
   const ImageCache::Need need{reads, for_shards_.matches_relationships()};
-  if (!for_shards_.explain()) {
+  if (for_shards_.explain()) {
+    image = co_await cache_.Newest();
+  } else {
     image = co_await cache_.Open(transaction_.start_ts(), need, limit_, &experience_);
   }
-  generation_at_last_try_ = cache_.generation();
+  generation_at_last_try_ = cache_.facts().generation;
   if (image != nullptr && own_writes.has_value() && !for_shards_.explain()) {
     GRAPHDB_COVER("statement.image_with_own_writes");
     image =

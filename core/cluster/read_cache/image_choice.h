@@ -13,7 +13,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/cluster/read_cache/image_cache.h"
+#include "core/cluster/read_cache/image_client.h"
 #include "core/cypher/api/query.h"
 #include "core/env/task.h"
 
@@ -27,7 +27,7 @@ class ImageChoice {
  public:
   // The arguments outlive it. `plan` is the one for the shards, and may use an image. Unless it
   // `may_scan`, it takes no image on which the statement would read all nodes of a label.
-  ImageChoice(ImageCache& cache, const PlanForImage& plan_for_image, const cypher::Plan& plan,
+  ImageChoice(ImageClient& cache, const PlanForImage& plan_for_image, const cypher::Plan& plan,
               const txn::GraphTransaction& transaction, Instant deadline, bool may_scan)
       : cache_(cache),
         plan_for_image_(plan_for_image),
@@ -54,7 +54,7 @@ class ImageChoice {
   // Returns false.
   bool Refuse(std::string why);
 
-  ImageCache& cache_;
+  ImageClient& cache_;
   const PlanForImage& plan_for_image_;
   const cypher::Plan& for_shards_;
   const txn::GraphTransaction& transaction_;

@@ -73,9 +73,9 @@ class GuardedEnv {
   explicit GuardedEnv(const env::Env& env)
       : kv_(env.kv, env.process),
         records_(kv_),
-        env_{env.clock,     env.scheduler,     env.network,    env.disk,   records_,
-             env.random,    env.log,           env.process,    env.remote, env.workers,
-             env.csv_files, env.object_stores, env.cache_files} {}
+        env_{env.clock,     env.scheduler,     env.network,     env.disk,   records_,
+             env.random,    env.log,           env.process,     env.remote, env.workers,
+             env.csv_files, env.object_stores, env.cache_files, env.loops} {}
   GuardedEnv(const GuardedEnv&) = delete;
 
   env::Env& get() { return env_; }

@@ -18,7 +18,7 @@ v1::Role RequiredRole(const v1::User& user, const v1::ClientRequest& request, Ga
     return v1::ROLE_READER;
   // A retry fences the session that it names.
   if (request.has_commit()) return request.retry() ? v1::ROLE_WRITER : v1::ROLE_READER;
-  return admin_role(request.admin(), user.name());
+  return admin_role != nullptr ? admin_role(request.admin(), user.name()) : v1::ROLE_ADMIN;
 }
 
 // A refusal settles nothing about the earlier attempts of a retried write.

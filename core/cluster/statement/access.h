@@ -20,6 +20,7 @@ const v1::User* FindUser(const v1::Users& users, const std::string& name);
 using AdminRole = v1::Role (*)(const v1::AdminRequest& request, const std::string& user);
 
 // Returns the response that refuses the request, if any. Without users everything is allowed.
+// `admin_role` may be null for a request that has another body.
 std::optional<v1::ClientResponse> CheckAccess(const v1::Users& users, const Principal& principal,
                                               const v1::ClientRequest& request, Gateway& gateway,
                                               AdminRole admin_role);

@@ -26,7 +26,7 @@ class Attempt {
   };
   // For a statement that may read an image instead of the shards.
   struct Images {
-    read_cache::ImageCache& cache;
+    read_cache::ImageClient& cache;
     read_cache::PlanForImage plan_for_image;
     DeferredReads* deferred = nullptr;  // required if the transaction validates its reads
   };

@@ -3,17 +3,15 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/mutant.h"
-#include "core/cluster/control/catalog_cache.h"
-#include "core/cluster/read_cache/image_cache.h"
+#include "core/base/check.h"
+#include "core/cluster/read_cache/image_client.h"
 #include "core/cluster/statement/driving_reads.h"
 #include "core/cluster/statement/known_names.h"
 #include "core/cluster/statement/open_transaction.h"
 #include "core/cluster/statement/query_runner.h"
 #include "core/cluster/statement/registry.h"
-#include "core/cluster/statement/server_info.h"
+#include "core/cluster/statement/system_commands.h"
 #include "core/cluster/statement/write_forwarder.h"
-#include "core/cypher/value/error.h"
 #include "core/txn/leader/shard_leader.h"
 
 namespace graphdb::cluster {
@@ -22,8 +20,6 @@ namespace {
 
 using statement::PlanOr;
 using statement::RunRequestOf;
-
-constexpr size_t kForwardedAnswerBytesMax = 4u << 20;
 
 txn::TransactionLimits LimitsOf(const NodeOptions& options) {
   const Tuning& tuning = options.tuning;
@@ -49,88 +45,56 @@ statement::Statement::Client ClientOf(const v1::ClientRequest& request, bool may
   return {std::move(reply), std::move(backlog), may_write, request.retry()};
 }
 
-// Gathers the responses to a forwarded write. Only a statement that has written nothing can have
-// more than txn.result_bytes_max; the sender then runs it again.
-Reply ReplyToForwarder(Gateway::ReplyToNode done) {
-  return [done = std::move(done), answer = v1::NodeResponse(),
-          bytes = size_t{0}](const v1::ClientResponse& response) mutable {
-    v1::ForwardedAnswer& write = *answer.mutable_write();
-    bytes += response.ByteSizeLong();
-    if (bytes <= kForwardedAnswerBytesMax) write.add_responses(response.SerializeAsString());
-    if (!response.last()) return;
-    const v1::ErrorInfo& error = response.error();
-    if (error.code() != 0 || bytes > kForwardedAnswerBytesMax) write.clear_responses();
-    const bool is_in_doubt =
-        error.reason() == v1::OUTCOME_UNKNOWN || error.reason() == v1::PARTIALLY_APPLIED;
-    write.set_no_effect(error.code() != 0 &&
-                        (!is_in_doubt || GRAPHDB_MUTANT("rule-T14.reports-doubt")));
-    done(answer);
-  };
-}
-
 }  // namespace
 
-Gateway::Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards)
+Gateway::Gateway(const NodeOptions& options, const statement::HostLoop& loop,
+                 txn::ShardClient& shards, statement::NodeServices& node)
     : options_(options),
-      env_(env),
-      transactions_(shards, env.random.Stream("txn.gateway", 0), LimitsOf(options),
+      loop_(loop),
+      transactions_(shards, loop.env.random.Stream("txn.gateway", 0), LimitsOf(options),
                     txn::CommitOptions{.attempts_max = options.tuning.commit_attempts_max,
                                        .parts_as_bytes = true}),
-      plans_(options.tuning.plans_kept),
-      image_plans_(options.tuning.plans_kept),
-      registry_(std::make_unique<statement::Registry>(options, env)),
-      open_(std::make_unique<statement::OpenTransactions>(env, transactions_)),
+      registry_(std::make_unique<statement::Registry>(options, loop_, node)),
+      open_(std::make_unique<statement::OpenTransactions>(loop_, transactions_)),
       driving_(std::make_unique<statement::DrivingReads>(
-          shards, env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
+          shards, loop.env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
       known_names_(std::make_unique<statement::KnownNames>(transactions_)),
-      services_(std::make_unique<statement::Services>(statement::Services{
-          transactions_, *driving_, registry_->memory_queue(), *known_names_, env.csv_files})),
-      tickets_(env.random.Stream("statement.tickets", 0)) {}
+      services_(std::make_unique<statement::Services>(
+          statement::Services{transactions_, *driving_, registry_->memory_queue(), *known_names_,
+                              loop.env.csv_files})) {}
 
 Gateway::~Gateway() = default;
 
-void Gateway::Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands) {
-  cluster_ = &cluster;
-  driving_->Attach(cluster);
-  make_schema_commands_ = make_schema_commands;
-  catalog_ = std::make_unique<control::CatalogCache>(cluster);
-  images_ = std::make_unique<read_cache::ImageCache>(cluster, transactions_, *catalog_);
-  forwarder_ = std::make_unique<statement::WriteForwarder>(cluster, transactions_);
+void Gateway::Attach(statement::NodeServices::OfCluster& cluster) {
+  cluster_.emplace(loop_.ToNodeLoop(cluster));
+  images_ = std::make_unique<read_cache::ImageClient>(loop_.ToNodeLoop(cluster.images),
+                                                      loop_.env.clock, options_.tuning);
+  forwarder_ = std::make_unique<statement::WriteForwarder>(loop_.ToNodeLoop(cluster.forwarding),
+                                                           transactions_);
+  if (loop_.id != env::kNodeLoop) return known_names_->Delegate(loop_.ToNodeLoop(*cluster.names));
+  cluster.names = known_names_.get();
+  driving_->Attach(cluster.context);
+  plans_.Follow(cluster.catalog);
+}
+
+void Gateway::Learn(const statement::NodeFacts& facts) {
+  plans_.Learn(facts.catalog);
+  images_->Learn(facts.images);
+  forwarder_->SetTargets(facts.forwarding_targets);
 }
 
 void Gateway::Tick() {
   transactions_.Tick();
   driving_->Tick();
-  if (images_ != nullptr) images_->Tick();
-  if (forwarder_ != nullptr) forwarder_->Tick();
-}
-
-PlanOr Gateway::PlanFor(absl::string_view text, const image::GraphImage& image) {
-  cypher::PrepareOptions options;
-  options.procedures = options_.procedures;
-  options.limits.task_rows = options_.tuning.task_rows;
-  options.catalog = &catalog_->For(image.statistics);
-  return image_plans_.Get(text, options);
-}
-
-PlanOr Gateway::PlanOf(const v1::QueryRequest& query) {
-  cypher::PrepareOptions options;
-  options.procedures = options_.procedures;
-  if (catalog_ != nullptr) options.catalog = &catalog_->Get();
-  PlanOr plan = plans_.Get(query.text(), options);
-  if (!plan.ok() || !query.administrative_only() || !(*plan)->uses_graph()) return plan;
-  return cypher::RuntimeError(
-      "SemanticError", "NotOnSystemDatabase",
-      "the database `system` accepts only administrative commands, such as SHOW DATABASES; run "
-      "statements on the graph and its indexes in the database `neo4j`");
+  if (auto* const cluster = cluster_.has_value() ? cluster_->local() : nullptr) {
+    cluster->images.Tick();
+    cluster->forwarding.Tick();
+    forwarder_->SetTargets(cluster->forwarding.targets());
+  }
 }
 
 size_t Gateway::running() const { return registry_->running(); }
 size_t Gateway::open_transactions() const { return open_->size(); }
-
-void Gateway::SetImageListener(ImageListener listener) {
-  images_->SetListener(std::move(listener));
-}
 
 void Gateway::SetStatementListener(StatementListener listener) {
   statement_listener_ = std::move(listener);
@@ -144,38 +108,15 @@ WorkStats Gateway::work() const {
   stats.waiting_for_turn = contention.waiting;
   stats.waited_for_turn_ns_total = contention.waited_ns_total;
   if (forwarder_ != nullptr) stats.forwarded_total = forwarder_->forwarded_total();
-  if (images_ != nullptr) images_->AddStats(&stats);
   return stats;
 }
 
-v1::NodeResponse Gateway::Serve(const v1::StatementsRequest& request) {
-  v1::NodeResponse response;
-  *response.mutable_statements() = registry_->Serve(request);
-  return response;
+v1::StatementList Gateway::Serve(const v1::StatementsRequest& request) {
+  return registry_->Serve(request);
 }
 
-void Gateway::Serve(const v1::ForwardedWrite& write, bool is_ready, ReplyToNode done) {
-  const NodeId sender(write.sender());
-  v1::NodeResponse refusal;
-  v1::ForwardedAnswer& answer = *refusal.mutable_write();
-  if (sender.value() >= options_.peers.size()) return done(refusal);
-  if (write.ticket() == 0) {
-    answer.set_ticket(tickets_.Issue(sender));
-    return done(refusal);
-  }
-  if (!tickets_.Admit(sender, write.ticket(), write.number()) &&
-      !GRAPHDB_MUTANT("rule-T14.runs-once")) {
-    return done(refusal);
-  }
-  // Half of the requests in flight are left to the node's own clients.
-  v1::ClientRequest request;
-  if (!is_ready || running() >= kRequestsInFlightMax / 2 ||
-      !request.ParseFromString(write.request()) || (!request.has_batch() && !request.has_query())) {
-    answer.set_no_effect(true);
-    return done(refusal);
-  }
-  request.set_timeout_ms(write.timeout_ms());
-  Origin origin{.reply = ReplyToForwarder(std::move(done)), .forwarded_as = write.name()};
+void Gateway::RunForwarded(v1::ClientRequest request, Reply reply, std::string name) {
+  Origin origin{.reply = std::move(reply), .forwarded_as = std::move(name)};
   if (request.has_batch()) return RunBatch(std::move(request), std::move(origin));
   RunStatement(std::move(request), std::move(origin));
 }
@@ -184,23 +125,28 @@ bool Gateway::OnlyReads(const v1::ClientRequest& request) {
   if (request.has_transaction() || !request.at().empty()) return false;
   if (request.has_batch()) return txn::OnlyReads(request.batch());
   if (!request.has_query() || request.query().administrative_only()) return false;
-  const PlanOr plan = PlanOf(request.query());
+  const PlanOr plan = plans_.Of(request.query());
   return plan.ok() && !(*plan)->is_write() && !(*plan)->is_system() && !(*plan)->reads_files();
 }
 
 bool Gateway::IsRepeatable(const v1::ClientRequest& request) {
   if (!request.has_query()) return true;
-  const PlanOr plan = PlanOf(request.query());
+  const PlanOr plan = plans_.Of(request.query());
   return plan.ok() && (*plan)->is_repeatable();
 }
 
 bool Gateway::Writes(const v1::QueryRequest& query) {
-  const PlanOr plan = PlanOf(query);
+  const PlanOr plan = plans_.Of(query);
   return plan.ok() && (*plan)->is_write() && !(*plan)->needs_admin();
 }
 
+bool Gateway::IsOrdinary(const v1::QueryRequest& query) {
+  const PlanOr plan = plans_.Of(query);
+  return plan.ok() && !(*plan)->is_system() && !(*plan)->has_inner_transactions();
+}
+
 v1::Role Gateway::RequiredRole(const v1::QueryRequest& query) {
-  const PlanOr plan = PlanOf(query);
+  const PlanOr plan = plans_.Of(query);
   if (!plan.ok()) return v1::ROLE_READER;  // it fails without running
   if ((*plan)->needs_admin()) return v1::ROLE_ADMIN;
   return (*plan)->is_write() || (*plan)->reads_files() ? v1::ROLE_WRITER : v1::ROLE_READER;
@@ -284,53 +230,50 @@ void Gateway::RunBatch(v1::ClientRequest request, Origin origin) {
 }
 
 statement::Query Gateway::Admit(statement::Statement& statement, v1::ClientRequest request,
-                                PlanOr plan, std::string user) {
-  StatementStart start{env_.random.Stream("cypher.rand", ++statements_),
-                       env_.clock.WallUnixMilliseconds()};
+                                PlanOr plan) {
+  StatementStart start{loop_.env.random.Stream("cypher.rand", ++statements_),
+                       loop_.env.clock.WallUnixMilliseconds()};
   if (request.has_transaction())
     start.transaction_unix_ms = open_->BegunUnixMs(request.transaction());
   const auto inputs = std::make_shared<statement::StatementInputs>(statement::StatementInputs{
-      *services_, plan.value_or(nullptr), start, env_.clock.Monotonic()});
+      *services_, plan.value_or(nullptr), start, loop_.env.clock.Monotonic()});
   statement::Query query{std::move(request), plan.status(), inputs};
   if (plan.ok() && (*plan)->may_use_image() && images_ != nullptr &&
       options_.read_cache_bytes > 0) {
     const auto plan_for_image = [this, text = &(*plan)->text()](const image::GraphImage& image) {
-      return PlanFor(*text, image);
+      return plans_.ForImage(*text, image);
     };
     query.means.images.emplace(statement::Attempt::Images{*images_, plan_for_image});
   }
-  if (plan.ok() && (*plan)->calls_builtin() && catalog_ != nullptr)
-    inputs->catalog = catalog_->Shared();
-  if (plan.ok() && (*plan)->is_system() && cluster_ != nullptr) {
+  if (plan.ok() && (*plan)->calls_builtin()) inputs->catalog = plans_.SharedCatalog();
+  if (plan.ok() && (*plan)->is_system() && cluster_.has_value()) {
     txn::RunRequest identity = RunRequestOf(query.request, statement);
     // The schema recognizes a request by its session, so one that has none gets its own.
     if (identity.session == 0) identity.session = inputs->start.random.Next();
-    query.means.commands = std::make_unique<statement::Attempt::Commands>(
-        statement::Attempt::Commands{make_schema_commands_(*cluster_, std::move(identity)),
-                                     statement::ClusterCommands(*cluster_, statement),
-                                     statement::DescribeServer(*cluster_, std::move(user))});
+    query.commands = statement::CommandsFor(*cluster_, statement, std::move(identity));
   }
   if (statement_listener_) statement_listener_(query.request.query(), inputs->start);
   return query;
 }
 
 void Gateway::RunStatement(v1::ClientRequest request, Origin origin) {
-  PlanOr plan = PlanOf(request.query());
+  PlanOr plan = plans_.Of(request.query());
   auto client = ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(origin.reply),
                          std::move(origin.backlog));
-  client.user = origin.user;
+  client.user = std::move(origin.user);
   client.forwarded_as = std::move(origin.forwarded_as);
   client.in_batches = plan.ok() && (*plan)->has_inner_transactions() && !request.has_transaction();
+  GRAPHDB_CHECK(!client.in_batches || loop_.id == env::kNodeLoop || client.forwarded_as.has_value())
+      << "only the node's loop can hold the snapshot of a statement in batches";
   client.wants_progress = request.query().report_progress();
   std::shared_ptr<const cypher::Plan> to_forward;
   if (forwarder_ != nullptr && client.may_write && !client.forwarded_as.has_value()) {
     to_forward = *plan;
   }
-  statement::Registry::Run run = [this, plan = std::move(plan), user = std::move(origin.user)](
+  statement::Registry::Run run = [this, plan = std::move(plan)](
                                      statement::Statement& statement,
                                      v1::ClientRequest admitted) mutable {
-    statement::Query query =
-        Admit(statement, std::move(admitted), std::move(plan), std::move(user));
+    statement::Query query = Admit(statement, std::move(admitted), std::move(plan));
     if (!query.request.has_transaction()) return RunQuery(statement, std::move(query), nullptr);
     v1::TransactionRef ref = query.request.transaction();
     const uint64_t shape = txn::ShapeOf(query.request.query().text());
@@ -343,6 +286,10 @@ void Gateway::RunStatement(v1::ClientRequest request, Origin origin) {
     run = forwarder_->PreferLeader(request, std::move(to_forward), std::move(run));
   }
   registry_->Start(std::move(request), std::move(client), std::move(run));
+}
+
+env::LoopId LoopOfTransaction(const v1::TransactionRef& transaction) {
+  return statement::OpenTransactions::LoopOf(transaction.id());
 }
 
 }  // namespace graphdb::cluster

@@ -1,4 +1,4 @@
-// Gateway: runs a client's query or batch on this node: transactions over the
+// Gateway: runs the queries and batches of the clients of one event loop: transactions over the
 // router, retries after conflicts, answers in pieces.
 //
 // Invariants:
@@ -8,9 +8,9 @@
 //      effect; what a retry (rule T7) is told is what was committed.
 //   3. At most kRequestsInFlightMax requests are worked on. One counts until its
 //      work has ended, whether its client still waits for it or not.
-//   4. Their memory stays within NodeOptions::memory_budget_bytes.
+//   4. The memory of the requests of all loops stays within NodeOptions::memory_budget_bytes.
 //
-// Deterministic thread only.
+// It belongs to its loop, except that it is made and attached before any loop runs.
 #pragma once
 
 #include <memory>
@@ -21,10 +21,9 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/api/statement_listener.h"
-#include "core/cluster/statement/forwarding_tickets.h"
-#include "core/cypher/api/plan_cache.h"
-#include "core/cypher/api/system_commands.h"
-#include "core/env/env.h"
+#include "core/cluster/statement/host_loop.h"
+#include "core/cluster/statement/node_services.h"
+#include "core/cluster/statement/plans.h"
 #include "core/txn/client/batch_executor.h"
 #include "core/txn/client/transaction_manager.h"
 #include "proto/peer.pb.h"
@@ -33,12 +32,8 @@ namespace graphdb::cluster {
 
 inline constexpr size_t kRequestsInFlightMax = 4096;  // requests_in_flight_max
 
-namespace control {
-class CatalogCache;
-struct Context;
-}  // namespace control
 namespace read_cache {
-class ImageCache;
+class ImageClient;
 }
 namespace statement {
 class DrivingReads;
@@ -53,36 +48,36 @@ class WriteForwarder;
 
 class Gateway {
  public:
-  // Returns what runs one request's CREATE, DROP or SHOW of indexes and constraints.
-  using MakeSchemaCommands = std::unique_ptr<cypher::SchemaCommands> (*)(const control::Context&,
-                                                                         txn::RunRequest);
-  using ReplyToNode = absl::AnyInvocable<void(const v1::NodeResponse&)>;
-
-  Gateway(const NodeOptions& options, env::Env& env, txn::ShardClient& shards);
+  // The arguments outlive it.
+  Gateway(const NodeOptions& options, const statement::HostLoop& loop, txn::ShardClient& shards,
+          statement::NodeServices& node);
   ~Gateway();
-  // Gives statements the schema and the other nodes. `cluster` outlives every request.
-  void Attach(const control::Context& cluster, MakeSchemaCommands make_schema_commands);
+  // Gives statements the schema, the read cache and the other nodes.
+  void Attach(statement::NodeServices::OfCluster& cluster);
+  // For a gateway loop, which must have learned some before its first request.
+  void Learn(const statement::NodeFacts& facts);
 
   // `user` is the one that SHOW CURRENT USER names.
   void Run(v1::ClientRequest request, Reply reply, Backlog backlog = nullptr,
            std::string user = {});
-  v1::NodeResponse Serve(const v1::StatementsRequest& request);
-  // Runs a write for another node, which has checked the client's rights (rule T14).
-  void Serve(const v1::ForwardedWrite& write, bool is_ready, ReplyToNode done);
+  // Runs a query or a batch for another node, where its id is `name`.
+  void RunForwarded(v1::ClientRequest request, Reply reply, std::string name);
+  v1::StatementList Serve(const v1::StatementsRequest& request);
   // Whether it is a read that another database with the same graph could answer. False also for a
   // statement that cannot be planned.
   bool OnlyReads(const v1::ClientRequest& request);
   // Of such a read: whether the other database must give the same rows.
   bool IsRepeatable(const v1::ClientRequest& request);
   bool Writes(const v1::QueryRequest& query);
+  // Whether it has a plan, and neither runs in batches nor is about the server or its schema.
+  bool IsOrdinary(const v1::QueryRequest& query);
   v1::Role RequiredRole(const v1::QueryRequest& query);
-  // Keeps long transactions alive and the read cache up to date. Call it several times a second.
+  // Keeps long transactions alive. Call it several times a second.
   void Tick();
   size_t running() const;
   size_t open_transactions() const;
+  // Without those of the read cache.
   WorkStats work() const;
-  // Requires Attach.
-  void SetImageListener(ImageListener listener);
   void SetStatementListener(StatementListener listener);
   txn::TransactionManager& transactions() { return transactions_; }
 
@@ -94,35 +89,31 @@ class Gateway {
     std::optional<std::string> forwarded_as = {};  // as in Statement::Client
   };
 
-  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanOf(const v1::QueryRequest& query);
-  absl::StatusOr<std::shared_ptr<const cypher::Plan>> PlanFor(absl::string_view text,
-                                                              const image::GraphImage& image);
   statement::Query Admit(statement::Statement& statement, v1::ClientRequest request,
-                         absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan,
-                         std::string user);
+                         statement::PlanOr plan);
   void RunBatch(v1::ClientRequest request, Origin origin);
   void RunStatement(v1::ClientRequest request, Origin origin);
   void Begin(v1::ClientRequest request, Reply reply, Backlog backlog, std::string user);
   void Commit(v1::ClientRequest request, Reply reply);
 
   const NodeOptions& options_;
-  env::Env& env_;
+  const statement::HostLoop loop_;
   txn::TransactionManager transactions_;
-  cypher::PlanCache plans_;
-  cypher::PlanCache image_plans_;
+  statement::Plans plans_{options_};
   const std::unique_ptr<statement::Registry> registry_;
   const std::unique_ptr<statement::OpenTransactions> open_;
   const std::unique_ptr<statement::DrivingReads> driving_;
   const std::unique_ptr<statement::KnownNames> known_names_;
   const std::unique_ptr<const statement::Services> services_;
-  statement::ForwardingTickets tickets_;
-  const control::Context* cluster_ = nullptr;
-  MakeSchemaCommands make_schema_commands_ = nullptr;
-  std::unique_ptr<control::CatalogCache> catalog_;
-  std::unique_ptr<read_cache::ImageCache> images_;
+  // These three are set by Attach.
+  std::optional<env::LoopRef<statement::NodeServices::OfCluster>> cluster_;
+  std::unique_ptr<read_cache::ImageClient> images_;
   std::unique_ptr<statement::WriteForwarder> forwarder_;
   uint64_t statements_ = 0;
   StatementListener statement_listener_;  // may be null
 };
+
+// The loop on which the transaction was begun, as its id says. An id may be any text.
+env::LoopId LoopOfTransaction(const v1::TransactionRef& transaction);
 
 }  // namespace graphdb::cluster

@@ -36,6 +36,12 @@ class SilentShards final : public txn::ShardClient {
   const shard::ShardMap map_ = shard::ShardMap::Equal(1);
 };
 
+NodeOptions OfOneNode() {
+  NodeOptions options;
+  options.peers = {{"node1", "", ""}};
+  return options;
+}
+
 class GatewayTest : public testing::Test, protected StandingEnv {
  protected:
   void Ask() {
@@ -46,12 +52,13 @@ class GatewayTest : public testing::Test, protected StandingEnv {
                  [this](v1::ClientResponse response) { answers_.push_back(std::move(response)); });
   }
 
-  NodeOptions options_;
+  NodeOptions options_ = OfOneNode();
   Timers timers_{&clock_};
   env::Env timed_{clock_, timers_, network_, disk_, kv_, random_, events_, process_};
   SilentShards shards_;
   std::vector<v1::ClientResponse> answers_;
-  Gateway gateway_{options_, timed_, shards_};
+  statement::NodeServices node_{options_, timed_};
+  Gateway gateway_{options_, statement::HostLoop::Of(timed_), shards_, node_};
 };
 
 TEST_F(GatewayTest, WorkCountsUntilItHasEnded) {

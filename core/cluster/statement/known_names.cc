@@ -142,6 +142,16 @@ Task<KnownNames::Names> KnownNames::Search(Names names) {
   co_return missing;
 }
 
+Task<KnownNames::Advice> KnownNames::AdviseOtherLoop(Names names) {
+  Advice advice;
+  advice.warnings = co_await WarnOfUnknown(names);
+  for (const GraphName& name : names) {
+    const auto next = next_search_.find({name.kind, name.name});
+    if (next != next_search_.end()) advice.next_searches.emplace_back(name, next->second);
+  }
+  co_return advice;
+}
+
 Task<std::vector<cypher::Notification>> KnownNames::WarnOfUnknown(const Names& names) {
   Names due;
   for (const GraphName& name : names) {
@@ -149,6 +159,13 @@ Task<std::vector<cypher::Notification>> KnownNames::WarnOfUnknown(const Names& n
   }
   std::vector<cypher::Notification> warnings;
   if (due.empty()) co_return warnings;
+  if (node_.has_value()) {
+    const auto ask = [due](KnownNames& node) { return node.AdviseOtherLoop(due); };
+    Advice advice = co_await node_->Call("statement.names", ask);
+    const Instant now = transactions_.client().Now();
+    for (const auto& [name, next] : advice.next_searches) Postpone(name, next - now);
+    co_return std::move(advice.warnings);
+  }
   Completion<Names> missing;
   const auto settle = [missing](Names found) {
     if (!missing.resolved()) Completion<Names>(missing).Resolve(std::move(found));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -14,6 +15,9 @@ namespace graphdb::cluster::statement {
 namespace {
 
 constexpr size_t kIdBytes = 16;
+// An id ends with a digit, or on a gateway loop with a byte that is the loop's number above this.
+constexpr uint32_t kLoopMark = 128;
+static_assert(kLoopMark + env::kGatewayLoopsMax <= UINT8_MAX);
 constexpr char kStopped[] = "the transaction has timed out or has been stopped";
 
 v1::ClientResponse ResponseOf(const absl::StatusOr<txn::RunOutcome>& outcome) {
@@ -49,6 +53,11 @@ struct OpenTransactions::Open {
   Completion<void> may_end;  // `end` is set and no step runs
   Completion<v1::ClientResponse> outcome;
 };
+
+env::LoopId OpenTransactions::LoopOf(const std::string& id) {
+  const uint32_t last = id.empty() ? 0 : static_cast<unsigned char>(id.back());
+  return env::LoopId(last > kLoopMark ? last - kLoopMark : 0);
+}
 
 Task<v1::ClientResponse> OpenTransactions::Hold(Statement& statement, txn::RunRequest how) {
   if (open_.size() >= kOpenTransactionsMax) {
@@ -88,6 +97,8 @@ txn::AsyncOr<txn::RunOutcome> OpenTransactions::RunToEnd(OpenRef open, txn::RunR
 Task<absl::Status> OpenTransactions::AwaitEnd(OpenRef open) {
   GRAPHDB_CO_RETURN_IF_ERROR(open->holder.stopped());
   open->id = absl::StrCat(env_.random.Secret(kIdBytes), ++begun_);
+  if (loop_ != env::kNodeLoop) open->id.push_back(static_cast<char>(kLoopMark + loop_.value()));
+  GRAPHDB_CHECK(LoopOf(open->id) == loop_);
   open_.emplace(open->id, open);
   open->holder.OnStop([this, open] { End(open, absl::AbortedError(kStopped)); });
   v1::ClientResponse begun;

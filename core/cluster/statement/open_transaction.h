@@ -1,4 +1,4 @@
-// OpenTransactions: the transactions of several statements that are open on this node (ADR 0076).
+// OpenTransactions: the transactions of several statements that are open on one loop (ADR 0076).
 //
 // The request that begins one stays running as its holder, so the transaction has that request's
 // timeout and memory, appears in SHOW TRANSACTIONS, and is rolled back when its client disappears.
@@ -19,6 +19,7 @@
 #include <string>
 
 #include "absl/functional/any_invocable.h"
+#include "core/cluster/statement/host_loop.h"
 #include "core/cluster/statement/statement.h"
 #include "core/cluster/statement/transaction_steps.h"
 #include "core/txn/client/transaction_manager.h"
@@ -32,8 +33,11 @@ class OpenTransactions {
  public:
   using Step = absl::AnyInvocable<Task<v1::ClientResponse>(TransactionSteps&)>;
 
-  OpenTransactions(env::Env& env, txn::TransactionManager& manager)
-      : env_(env), manager_(manager) {}
+  OpenTransactions(const HostLoop& loop, txn::TransactionManager& manager)
+      : env_(loop.env), loop_(loop.id), manager_(manager) {}
+
+  // As LoopOfTransaction.
+  static env::LoopId LoopOf(const std::string& id);
 
   // Each returns the last response of `statement`, which outlives the task.
   Task<v1::ClientResponse> Hold(Statement& statement, txn::RunRequest how);
@@ -66,7 +70,8 @@ class OpenTransactions {
   // OK commits. Has no effect if the end has already been decided.
   void End(const OpenRef& open, absl::Status how);
 
-  env::Env& env_;
+  const env::LoopEnv& env_;
+  const env::LoopId loop_;
   txn::TransactionManager& manager_;
   std::map<std::string, OpenRef> open_;  // by id
   uint64_t begun_ = 0;

@@ -66,13 +66,12 @@ env::Workers::Priorities OverloadControl::Choose(std::vector<Heavy> statements, 
 
 // The estimate follows a rise at once and a fall slowly. A preferred statement that times out has
 // used all that it had left, and so raises it.
-bool OverloadControl::NoteEnd(env::Workers::Owner owner, const TimeLimit& limit, Instant now) {
+void OverloadControl::NoteEnd(env::Workers::Owner owner, const TimeLimit& limit, Instant now) {
   const auto preferred = preferred_since_.extract(owner);
-  if (preferred.empty()) return false;
+  if (preferred.empty()) return;
   const int64_t took = PartOf(now - preferred.mapped(), limit);
   const int64_t needed = std::min(took + took / 2, kWhole - kWhole / 8);
   needed_ = std::max(needed, needed_ - (needed_ - needed) / kNeededDecay);
-  return true;
 }
 
 }  // namespace graphdb::cluster::statement

@@ -37,9 +37,8 @@ class OverloadControl {
   };
 
   env::Workers::Priorities Choose(std::vector<Heavy> statements, size_t threads, Instant now);
-  bool IsPreferred(env::Workers::Owner owner) const { return preferred_since_.contains(owner); }
-  // Returns whether the statement was preferred, so that another one can take its place.
-  bool NoteEnd(env::Workers::Owner owner, const TimeLimit& limit, Instant now);
+  // It has an effect only for a preferred statement.
+  void NoteEnd(env::Workers::Owner owner, const TimeLimit& limit, Instant now);
 
  private:
   // Parts of a statement's timeout are counted in thousandths.

@@ -107,6 +107,7 @@ Task<v1::ClientResponse> RunQuery(Statement& statement, Query query, Transaction
   }
   const absl::Status taken = co_await TakeParameters(statement, &asked, query.inputs.get(), steps);
   if (!taken.ok()) co_return QueryError(taken, asked.text());
+  if (query.commands.has_value()) query.means.commands = co_await *query.commands;
   absl::StatusOr<v1::ClientResponse> last = co_await Drive(statement, query, steps);
   if (last.ok() && asked.advise()) co_await Advise(query, steps, last->mutable_rows());
   if (last.ok()) co_return *std::move(last);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "core/cluster/statement/attempt.h"
@@ -15,15 +16,14 @@
 
 namespace graphdb::cluster::statement {
 
-// The plan of the request's text, or why there is none.
-using PlanOr = absl::StatusOr<std::shared_ptr<const cypher::Plan>>;
-
 // A statement that the gateway has admitted.
 struct Query {
   v1::ClientRequest request;
   absl::Status planned;
   std::shared_ptr<StatementInputs> inputs;  // still without what the request has
   Attempt::Means means = {};
+  // Of a statement about the server or its schema.
+  std::optional<Task<std::unique_ptr<Attempt::Commands>>> commands = {};
 };
 
 txn::RunRequest RunRequestOf(const v1::ClientRequest& request, const Statement& statement);

@@ -104,7 +104,8 @@ class StatementTest : public testing::Test, protected StandingEnv {
   StatementTest() { options_.peers = {{"node1", "", ""}}; }
 
   Gateway& gateway() {
-    if (!gateway_.has_value()) gateway_.emplace(options_, timed_, shards_);
+    if (!gateway_.has_value())
+      gateway_.emplace(options_, statement::HostLoop::Of(timed_), shards_, node_);
     return *gateway_;
   }
   static v1::ClientRequest Query(const std::string& text, uint32_t timeout_ms = 60'000) {
@@ -136,11 +137,11 @@ class StatementTest : public testing::Test, protected StandingEnv {
     return client;
   }
   void Run(int64_t ms) { timers_.RunFor(Duration::Milliseconds(ms)); }
-  v1::StatementList Show() { return gateway().Serve({}).statements(); }
+  v1::StatementList Show() { return gateway().Serve({}); }
   std::string Terminate(const std::string& id) {
     v1::StatementsRequest request;
     request.set_terminate(id);
-    return gateway().Serve(request).statements().outcome();
+    return gateway().Serve(request).outcome();
   }
   void ExpectIdle() {
     EXPECT_EQ(gateway().running(), 0u);
@@ -155,6 +156,7 @@ class StatementTest : public testing::Test, protected StandingEnv {
                   random_, log_,    process_, nullptr, &workers_};
   NoShards shards_;
   std::deque<Client> clients_;
+  statement::NodeServices node_{options_, timed_};
   std::optional<Gateway> gateway_;
 };
 

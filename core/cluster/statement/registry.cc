@@ -68,15 +68,21 @@ std::string StatusOf(const Statement& statement) {
 
 std::string IdPrefix(const std::string& node) { return absl::StrCat(node, "-transaction-"); }
 
-Registry::Registry(const NodeOptions& options, env::Env& env)
+Registry::Registry(const NodeOptions& options, const HostLoop& loop, NodeServices& node)
     : options_(options),
-      env_(env),
-      budget_(options.memory_budget_bytes, env.workers),
-      memory_queue_(env.clock, budget_),
-      last_number_(env.random.Stream("statement.numbers", 0).Below(kFirstNumberMax)) {}
+      loop_(loop),
+      id_prefix_(IdPrefix(options.peers.at(options.self.value()).name)),
+      budget_(options.memory_budget_bytes, env_.workers),
+      around_{env_, budget_, gate_, options, loop.ToNodeLoop(node.files)},
+      memory_queue_(env_.clock, budget_),
+      arbiter_(loop.ToNodeLoop(node.arbiter)),
+      last_number_(
+          env_.random.Stream("statement.numbers", 0).Below(kFirstNumberMax / loop.count()) *
+              loop.count() +
+          loop.id.value()) {}
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
-  client.number = ++last_number_;
+  client.number = last_number_ += loop_.count();
   client.text = request.has_begin() ? "BEGIN" : Shortened(request.query().text());
   if (request.has_metadata() && request.metadata().ByteSizeLong() <= kMetadataBytesMax &&
       cypher::ParametersFromProto(request.metadata(), kMetadataDepthMax).ok()) {
@@ -85,7 +91,7 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   const uint64_t encoded_bytes = request.ByteSizeLong();  // also caches the sizes of its parts
   client.query_bytes = static_cast<size_t>(request.query().GetCachedSize());
   const std::optional<std::string> forwarded_as = client.forwarded_as;
-  const auto entry = std::make_shared<Entry>(env_, budget_, gate_, options_, std::move(client));
+  const auto entry = std::make_shared<Entry>(around_, std::move(client));
   entry->is_query = request.has_query() && !forwarded_as.has_value();
   entry->is_begin = request.has_begin();
   entry->started = env_.clock.Monotonic();
@@ -207,46 +213,53 @@ void Registry::Finish(const EntryRef& entry, v1::ClientResponse response) {
   }
   statement.Answer(std::move(response));
   LogIfSlow(*entry);
-  if (overload_.NoteEnd(statement.number(), entry->limit, env_.clock.Monotonic())) Prioritize();
+  if (!IsPreferred(statement.number())) return;
+  WorkerArbiter::Report report;
+  report.ended.emplace_back(statement.number(), entry->limit);
+  Prioritize(std::move(report));
+}
+
+bool Registry::IsPreferred(uint64_t number) const {
+  return std::ranges::binary_search(priorities_.preferred, number);
 }
 
 // A stopped statement keeps the normal priority, so that it soon ends and frees its memory.
-void Registry::Prioritize() {
+void Registry::Prioritize(WorkerArbiter::Report report) {
   if (env_.workers == nullptr || GRAPHDB_MUTANT("rule-W3.prefers-a-few")) return;
-  const Instant now = env_.clock.Monotonic();
-  std::vector<OverloadControl::Heavy> heavy;
   for (const auto& [number, entry] : entries_) {
     const Statement& statement = entry->statement;
-    if (!statement.is_heavy() && !statement.waits_at_gate() && !overload_.IsPreferred(number))
+    if (!statement.is_heavy() && !statement.waits_at_gate() && !IsPreferred(number)) continue;
+    if (!statement.stopped().ok()) {
+      report.ended.emplace_back(number, entry->limit);
       continue;
-    if (statement.stopped().ok()) {
-      entry->limit = statement.time_limit();
-      heavy.push_back({number, entry->limit, statement.jobs()});
-    } else {
-      (void)overload_.NoteEnd(number, entry->limit, now);
     }
+    entry->limit = statement.time_limit();
+    report.heavy.push_back({number, entry->limit, statement.jobs()});
+    if (statement.waits_at_gate()) report.at_gate.push_back(number);
   }
-  env::Workers::Priorities chosen =
-      overload_.Choose(std::move(heavy), env_.workers->threads(), now);
-  if (chosen.preferred.empty() && priorities_.preferred.empty()) return;
-  GRAPHDB_COVER("statement.overload");
-  priorities_ = std::move(chosen);
-  ApplyPriorities();
+  const bool had_heavy = std::exchange(has_reported_heavy_, !report.heavy.empty());
+  if (!had_heavy && !has_reported_heavy_ && priorities_.preferred.empty()) return;
+  auto update = [loop = loop_.id, report = std::move(report)](WorkerArbiter& arbiter) mutable {
+    return arbiter.Update(loop, std::move(report));
+  };
+  env::WhenResolved(
+      arbiter_.Call("statement.priorities", std::move(update)),
+      [this](env::Workers::Priorities chosen) { ApplyPriorities(std::move(chosen)); });
 }
 
-// A statement that later passes the gate has the normal priority, because it may be short.
-void Registry::ApplyPriorities() {
-  env::Workers::Priorities of_jobs{priorities_.preferred, {}};
+void Registry::ApplyPriorities(env::Workers::Priorities chosen) {
+  if (chosen.preferred.empty() && priorities_.preferred.empty()) return;
+  GRAPHDB_COVER("statement.overload");
+  std::erase_if(chosen.deferred, [this](uint64_t number) { return !entries_.contains(number); });
+  priorities_ = std::move(chosen);
   std::set<std::string> heavy_texts;
   for (const auto& [number, entry] : entries_) {
     Statement& statement = entry->statement;
     statement.SetDeferred(std::ranges::binary_search(priorities_.deferred, number));
-    if (statement.is_deferred() && !statement.waits_at_gate()) of_jobs.deferred.push_back(number);
     if (statement.is_heavy() && !priorities_.preferred.empty())
       heavy_texts.insert(statement.text());
-    if (overload_.IsPreferred(number)) gate_.Open(statement);
+    if (IsPreferred(number)) gate_.Open(statement);
   }
-  env_.workers->SetPriorities(std::move(of_jobs));
   gate_.SetHeavyTexts(heavy_texts);
 }
 
@@ -279,7 +292,7 @@ void Registry::Sweep() {
   running.reserve(entries_.size());
   for (const auto& [number, entry] : entries_) running.push_back(entry);
   for (const EntryRef& entry : running) (void)entry->statement.Unread();
-  Prioritize();
+  Prioritize({});
   memory_queue_.Sweep();
   // Here a request may overtake one that is too large for now, and stopped ones leave.
   admitting_ = true;
@@ -291,8 +304,7 @@ void Registry::Sweep() {
 }
 
 std::string Registry::IdOf(const Entry& entry) const {
-  return absl::StrCat(IdPrefix(options_.peers[options_.self.value()].name),
-                      entry.statement.number());
+  return absl::StrCat(id_prefix_, entry.statement.number());
 }
 
 v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
@@ -327,7 +339,7 @@ v1::StatementList Registry::Terminate(const std::string& id) {
   });
   v1::StatementList answer;
   if (found == entries_.end()) {
-    answer.set_outcome("Transaction not found.");
+    answer.set_outcome(kTransactionNotFound);
     return answer;
   }
   const EntryRef entry = found->second;

@@ -1,4 +1,4 @@
-// Registry: the requests that are running on a node. It admits them to the memory budget, sets
+// Registry: the requests that are running on a loop. It admits them to the memory budget, sets
 // their priorities on the workers, stops them when their time is over or their client has gone,
 // lists them, and logs the slow ones.
 //
@@ -14,17 +14,12 @@
 #include "absl/functional/any_invocable.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/api/node_stats.h"
+#include "core/cluster/statement/host_loop.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/memory_queue.h"
-#include "core/cluster/statement/overload_control.h"
+#include "core/cluster/statement/node_services.h"
 #include "core/cluster/statement/statement.h"
-#include "core/cypher/api/system_commands.h"
-#include "core/env/env.h"
 #include "proto/peer.pb.h"
-
-namespace graphdb::cluster::control {
-struct Context;
-}
 
 namespace graphdb::cluster::statement {
 
@@ -35,11 +30,13 @@ inline constexpr uint32_t kMetadataDepthMax = 16;
 // query.shown_text_bytes_max: of a statement in the log and in SHOW TRANSACTIONS.
 inline constexpr size_t kShownTextBytesMax = 1000;
 
+inline constexpr char kTransactionNotFound[] = "Transaction not found.";
+
 class Registry {
  public:
   using Run = absl::AnyInvocable<Task<v1::ClientResponse>(Statement&, v1::ClientRequest)>;
 
-  Registry(const NodeOptions& options, env::Env& env);
+  Registry(const NodeOptions& options, const HostLoop& loop, NodeServices& node);
 
   // Calls `run` once the request has room in the budget, and answers the client with its result.
   void Start(v1::ClientRequest request, Statement::Client client, Run run);
@@ -53,9 +50,8 @@ class Registry {
 
  private:
   struct Entry {
-    Entry(env::Env& env, MemoryBudget& budget, WorkerGate& gate, const NodeOptions& options,
-          Statement::Client client)
-        : statement(env, budget, gate, options, std::move(client)) {}
+    Entry(const Statement::Surroundings& around, Statement::Client client)
+        : statement(around, std::move(client)) {}
 
     Statement statement;
     bool is_query = false;  // of a client of this node
@@ -82,31 +78,34 @@ class Registry {
   void OnTimeout(const EntryRef& entry);
   void Finish(const EntryRef& entry, v1::ClientResponse response);
   void LogIfSlow(Entry& entry);
-  void Prioritize();
-  void ApplyPriorities();
+  bool IsPreferred(uint64_t number) const;
+  // Reports the heavy statements, in addition to those that `report` lists as ended.
+  void Prioritize(WorkerArbiter::Report report);
+  void ApplyPriorities(env::Workers::Priorities chosen);
   void ArmSweep();
   void Sweep();
   std::string IdOf(const Entry& entry) const;
   v1::StatementList Terminate(const std::string& id);
 
   const NodeOptions& options_;
-  env::Env& env_;
+  const HostLoop& loop_;
+  const env::LoopEnv& env_ = loop_.env;
+  const std::string id_prefix_;
   MemoryBudget budget_;
   WorkerGate gate_;
+  const Statement::Surroundings around_;
   std::map<uint64_t, EntryRef> entries_;  // by number
   std::deque<EntryRef> waiting_;
   MemoryQueue memory_queue_;
-  OverloadControl overload_;
-  env::Workers::Priorities priorities_;  // including those that wait at the gate
-  uint64_t last_number_;
+  const env::LoopRef<WorkerArbiter> arbiter_;
+  // The preferred statements of all loops, and the deferred ones of this loop.
+  env::Workers::Priorities priorities_;
+  bool has_reported_heavy_ = false;
+  uint64_t last_number_;  // the numbers of a loop are equal modulo the count of loops
   bool sweep_armed_ = false;
   bool admitting_ = false;
   WorkStats totals_;
 };
-
-// SHOW TRANSACTIONS and TERMINATE TRANSACTION over all nodes. `context` outlives the result.
-std::unique_ptr<cypher::TransactionCommands> ClusterCommands(const control::Context& context,
-                                                             Statement& statement);
 
 // The ids of a node's statements begin with this.
 std::string IdPrefix(const std::string& node);

@@ -25,9 +25,13 @@ v1::ErrorReason RedirectReason(const Statement::Client& client) {
 
 }  // namespace
 
-Statement::Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate,
-                     const NodeOptions& options, Client client)
-    : env_(env), gate_(gate), options_(options), client_(std::move(client)), memory_(budget) {
+Statement::Statement(const Surroundings& around, Client client)
+    : env_(around.env),
+      gate_(around.gate),
+      options_(around.options),
+      files_(around.files),
+      client_(std::move(client)),
+      memory_(around.budget) {
   // An earlier attempt may commit until this one has fenced it.
   control_->may_commit = client_.retry;
   control_->needs_kept_result = is_forwarded();
@@ -102,35 +106,6 @@ TimeLimit Statement::time_limit() const {
   if (holder_ == nullptr) return own;
   const TimeLimit of_holder = holder_->time_limit();
   return of_holder.deadline < own.deadline ? of_holder : own;
-}
-
-absl::StatusOr<std::unique_ptr<env::Sorter>> Statement::NewSorter(size_t memory_bytes) {
-  if (absl::Status room = CheckSpill(0); !room.ok()) return room;
-  std::unique_ptr<env::Sorter> sorter = env_.kv.NewSorter(memory_bytes);
-  if (sorter == nullptr) return absl::UnimplementedError("this node has no temporary files");
-  has_spilled_ = true;
-  return sorter;
-}
-
-// Temporary files must never bring the node to the point at which it refuses writes. A statement
-// also leaves as much of the remaining space to others as it takes.
-absl::Status Statement::CheckSpill(uint64_t bytes) {
-  if (bytes >= options_.statement_disk_bytes) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "the temporary files of the statement exceed query.statement_disk (",
-        options_.statement_disk_bytes, " bytes); narrow the statement, or raise the limit"));
-  }
-  const uint64_t free = env_.disk.FreeBytes();
-  const uint64_t kept = 2 * options_.min_free_bytes;
-  if (free <= kept) {
-    return absl::UnavailableError(absl::StrCat(
-        "the disk has no room for temporary files: ", free >> 20,
-        " MiB are free, and they must leave twice storage.min_free; free some disk space"));
-  }
-  if (bytes <= free - kept) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "limit query.spill_bytes_max (half of the spare disk space) is exceeded by ", bytes >> 20,
-      " MiB of temporary files; narrow the statement, or free some disk space"));
 }
 
 Task<void> Statement::Pause(Duration duration) {

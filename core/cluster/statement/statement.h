@@ -22,8 +22,9 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/statement/memory_budget.h"
 #include "core/cluster/statement/overload_control.h"
+#include "core/cluster/statement/temporary_files.h"
 #include "core/cluster/statement/worker_gate.h"
-#include "core/env/env.h"
+#include "core/env/loop_ref.h"
 #include "core/env/task.h"
 #include "core/env/workers.h"
 #include "core/txn/client/transaction_manager.h"
@@ -64,8 +65,16 @@ class Statement {
     const bool to_worker_;
   };
 
-  Statement(env::Env& env, MemoryBudget& budget, WorkerGate& gate, const NodeOptions& options,
-            Client client);
+  // They outlive the statement.
+  struct Surroundings {
+    const env::LoopEnv& env;
+    MemoryBudget& budget;
+    WorkerGate& gate;
+    const NodeOptions& options;
+    env::LoopRef<TemporaryFiles> files;
+  };
+
+  Statement(const Surroundings& around, Client client);
 
   // Own thread.
   Hop ToWorker() { return {*this, true}; }
@@ -110,9 +119,8 @@ class Statement {
   // Its own or that of its holder, whichever ends first. Requires SetTimeout and a deadline.
   TimeLimit time_limit() const;
 
-  // These two are as in cypher::SpillSpace.
-  absl::StatusOr<std::unique_ptr<env::Sorter>> NewSorter(size_t memory_bytes);
-  absl::Status CheckSpill(uint64_t bytes);
+  const env::LoopRef<TemporaryFiles>& files() const { return files_; }
+  void NoteSpill() { has_spilled_ = true; }
   bool has_spilled() const { return has_spilled_; }
 
   // Lets other events of the loop run.
@@ -177,9 +185,10 @@ class Statement {
   void LeaveGate();
   void Stop(absl::StatusCode code, v1::ErrorReason reason, const std::string& what);
 
-  env::Env& env_;
+  const env::LoopEnv& env_;
   WorkerGate& gate_;
   const NodeOptions& options_;
+  const env::LoopRef<TemporaryFiles>& files_;
   Client client_;
   Reservation memory_;
   const std::shared_ptr<txn::RunControl> control_ = std::make_shared<txn::RunControl>();

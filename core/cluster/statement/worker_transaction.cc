@@ -251,7 +251,9 @@ Task<bool> NoteRead(Statement& statement) {
 
 AsyncOr<std::unique_ptr<env::Sorter>> WorkerSpillSpace::NewSorter(size_t memory_bytes) {
   co_await statement_.ToLoop();
-  absl::StatusOr<std::unique_ptr<env::Sorter>> sorter = statement_.NewSorter(memory_bytes);
+  const auto make = [memory_bytes](TemporaryFiles& files) { return files.NewSorter(memory_bytes); };
+  auto sorter = co_await statement_.files().Call("spill.sorter", make);
+  if (sorter.ok()) statement_.NoteSpill();
   co_await statement_.ToWorker();
   co_return sorter;
 }
@@ -259,7 +261,8 @@ AsyncOr<std::unique_ptr<env::Sorter>> WorkerSpillSpace::NewSorter(size_t memory_
 // Ends on a worker even with an error, because removing a large file takes long.
 Task<absl::Status> WorkerSpillSpace::CheckDisk(uint64_t bytes) {
   co_await statement_.ToLoop();
-  absl::Status status = statement_.CheckSpill(bytes);
+  const auto check = [bytes](TemporaryFiles& files) { return files.CheckDisk(bytes); };
+  absl::Status status = co_await statement_.files().Call("spill.check", check);
   statement_.NoteProgress();
   co_await statement_.ToWorker();
   co_return status;

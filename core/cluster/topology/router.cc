@@ -10,6 +10,7 @@
 #include "core/base/buggify.h"
 #include "core/base/group_text.h"
 #include "core/base/mutant.h"
+#include "core/base/status_macros.h"
 #include "core/cypher/api/fragment.h"
 
 namespace graphdb::cluster {
@@ -223,21 +224,20 @@ bool Router::IsAlive(NodeId node) const {
   return node == options_.self || (node != kNoNode && host_.Hears(node));
 }
 
-Completion<bool> Router::ProbeLeader(NodeId leader, ShardId group, const v1::ShardRequest& read) {
+Completion<bool> Router::ProbeLeader(NodeId leader, const EncodedRequest& read) {
   v1::ShardRequest empty;
-  empty.set_shard(read.shard());
-  empty.set_epoch(read.epoch());
-  empty.mutable_read()->set_read_ts(read.read().read_ts());
-  empty.mutable_read()->set_copied(read.read().copied());
+  empty.set_shard(read.shard.value());
+  empty.set_epoch(read.epoch.value());
+  empty.mutable_read()->set_read_ts(read.read_ts.value());
+  empty.mutable_read()->set_copied(read.reads_copy);
   Completion<bool> answered;
-  Spawn(Await(CallNode(leader, group, empty.SerializeAsString(), kSlowCallFor)),
-        [answered](const CallResult& answer) mutable {
-          v1::ShardResponse response;
-          if (answer.ok() && answer->status.ok() && response.ParseFromString(answer->body) &&
-              response.status() == v1::SHARD_OK) {
-            answered.Resolve(true);
-          }
-        });
+  Spawn(
+      Await(CallNode(leader, read.shard, empty.SerializeAsString(), kSlowCallFor)),
+      [answered](const CallResult& answer) mutable {
+        if (answer.ok() && answer->status.ok() && StatusOfResponse(answer->body) == v1::SHARD_OK) {
+          answered.Resolve(true);
+        }
+      });
   return answered;
 }
 
@@ -259,10 +259,10 @@ absl::Status Router::FailureOf(const CallResult& answer, ShardId group, NodeId a
                    known ? options_.peers[asked.value()].name : "a new node"));
 }
 
-Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string body,
+Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, const std::string& body,
                                                      std::function<bool(const std::string&)> again,
                                                      Patience patience,
-                                                     const v1::ShardRequest* read) {
+                                                     const EncodedRequest* read) {
   if (FailsCall() && FailsCall() && IsInFailingSecond(Now())) {
     const auto send = [&] {
       return CallOnce(host_.LeaderOf(group), kNoNode, group, body, kCallFor);
@@ -270,7 +270,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     co_return co_await FailCall(*this, group, send);
   }
   const Instant first = Now();
-  const Timestamp read_ts(read != nullptr ? read->read().read_ts() : 0);
+  const Timestamp read_ts = read != nullptr ? read->read_ts : Timestamp();
   Instant deadline = first + kSendFor;
   absl::Status last;
   Duration pause = kPause;
@@ -302,7 +302,7 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
     }
     Completion<bool> works;
     if (silent && IsAlive(leader) && read != nullptr && ReaderAt(read_ts) == Reader::kWaiting) {
-      works = ProbeLeader(leader, group, *read);
+      works = ProbeLeader(leader, *read);
       call = Abandonable(std::move(call));
       WatchRead(read_ts, leader, begun, call);
     }
@@ -329,64 +329,48 @@ Task<absl::StatusOr<std::string>> Router::CallLeader(ShardId group, std::string 
   co_return last;
 }
 
-namespace {
-
-// Clearing the whole message would free the entries of a read, because they are in a oneof.
-bool ParseReusing(const std::string& bytes, v1::ShardResponse* response) {
-  if (!response->has_read()) return response->ParseFromString(bytes);
-  v1::ReadResponse* const read = response->release_read();
-  read->Clear();
-  response->Clear();
-  response->set_allocated_read(read);
-  return response->MergeFromString(bytes);
-}
-
-}  // namespace
-
 Task<absl::StatusOr<v1::ShardResponse>> Router::Send(ShardId shard, v1::ShardRequest request) {
+  GRAPHDB_CO_ASSIGN_OR_RETURN(EncodedRequest encoded,
+                              Encode(shard, std::move(request), map(), news_));
   v1::ShardResponse response;
-  const absl::Status status = co_await SendInto(shard, std::move(request), &response);
-  if (!status.ok()) co_return status;
+  GRAPHDB_CO_RETURN_IF_ERROR(DecodeResponse(co_await SendEncoded(std::move(encoded)), &response));
   co_return response;
 }
 
 Task<absl::Status> Router::SendInto(ShardId shard, v1::ShardRequest request,
                                     v1::ShardResponse* response) {
-  const shard::ShardMap& map = host_.Map();
-  if (map.empty() || shard.value() >= map.shards().size()) {
-    co_return absl::UnavailableError("this node does not know the shard map yet");
-  }
+  GRAPHDB_CO_ASSIGN_OR_RETURN(EncodedRequest encoded,
+                              Encode(shard, std::move(request), map(), news_));
+  co_return DecodeResponse(co_await SendEncoded(std::move(encoded)), response);
+}
+
+Task<absl::StatusOr<std::string>> Router::SendEncoded(EncodedRequest request) {
+  using Kind = EncodedRequest::Kind;
   // Its small renewals may still arrive, and would keep a turn in which it cannot commit.
-  if (request.has_reserve() && request.reserve().action() != v1::Reserve::RELEASE &&
-      host_.IsCutOff() && !GRAPHDB_MUTANT("rule-H4.cut-off-reserves-nothing")) {
+  if (request.kind == Kind::kReserve && host_.IsCutOff() &&
+      !GRAPHDB_MUTANT("rule-H4.cut-off-reserves-nothing")) {
     co_return absl::UnavailableError("most links of this node lose messages");
   }
-  request.set_shard(shard.value());
-  request.set_epoch(map.Entry(shard).epoch.value());
-  if (request.has_read() && request.read().read_ts() <= marked_through_ &&
-      !GRAPHDB_BUGGIFY("cluster.read_without_mark")) {
-    request.mutable_read()->set_election_mark(election_mark_);
-  }
-  const auto again = [response](const std::string& bytes) {
-    return !ParseReusing(bytes, response) || response->status() == v1::SHARD_NOT_LEADER ||
-           response->status() == v1::SHARD_BUSY;
+  std::optional<v1::ShardStatus> status;
+  std::string busy;  // the last answer, if it has that status
+  const auto again = [&status, &busy](const std::string& bytes) {
+    status = StatusOfResponse(bytes);
+    busy = status == v1::SHARD_BUSY ? bytes : std::string();
+    return !status.has_value() || status == v1::SHARD_NOT_LEADER || status == v1::SHARD_BUSY;
   };
+  const bool reads = request.kind == Kind::kRead || request.kind == Kind::kImagePage;
+  Patience patience = reads ? Patience::kAfterTimeout : Patience::kNone;
+  if (request.kind == Kind::kCommit) patience = Patience::kWhileHeard;
+  const EncodedRequest* const read = request.kind == Kind::kRead ? &request : nullptr;
   absl::StatusOr<std::string> body;
-  Patience patience = request.has_read() ? Patience::kAfterTimeout : Patience::kNone;
-  if (request.has_commit() || request.has_prepare() || request.has_decide()) {
-    patience = Patience::kWhileHeard;
-  }
-  // The pages of an image serve other statements too.
-  const v1::ShardRequest* const read =
-      request.has_read() && !request.read().has_image() ? &request : nullptr;
   do {  // ends with the resolution, which depends on this shard alone
-    body = co_await CallLeader(shard, request.SerializeAsString(), again, patience, read);
+    body = co_await CallLeader(request.shard, request.body, again, patience, read);
     patience = Patience::kAtOnce;
-  } while (body.ok() && response->status() == v1::SHARD_RESOLVING);
-  if (!body.ok() && response->status() == v1::SHARD_BUSY && !response->message().empty()) {
-    co_return absl::UnavailableError(absl::StrCat(GroupText(shard), ": ", response->message()));
-  }
-  co_return body.status();
+  } while (body.ok() && status == v1::SHARD_RESOLVING);
+  if (body.ok()) co_return body;
+  v1::ShardResponse refusal;
+  if (!refusal.ParseFromString(busy) || refusal.message().empty()) co_return body;
+  co_return absl::UnavailableError(absl::StrCat(GroupText(request.shard), ": ", refusal.message()));
 }
 
 Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) {
@@ -397,8 +381,8 @@ Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) 
   };
   const bool for_statement = request.has_get_timestamps() || request.has_allocate_ids();
   const Patience patience = for_statement ? Patience::kWhileHeard : Patience::kNone;
-  absl::StatusOr<std::string> body =
-      co_await CallLeader(kMetaGroup, request.SerializeAsString(), again, patience);
+  const std::string encoded = request.SerializeAsString();
+  absl::StatusOr<std::string> body = co_await CallLeader(kMetaGroup, encoded, again, patience);
   if (!body.ok()) co_return body.status();
   if (response.status() != v1::SHARD_OK) co_return absl::UnavailableError(response.message());
   co_return response;
@@ -406,7 +390,17 @@ Task<absl::StatusOr<v1::MetaResponse>> Router::AskMeta(v1::MetaRequest request) 
 
 Task<absl::StatusOr<Timestamp>> Router::GetTimestamp() { return GetTimestamps(1); }
 
+void Router::NoteStart(env::LoopId loop) {
+  if (std::exchange(last_starter_, loop) != loop) last_start_beside_ = last_start_;
+  last_start_ = Now();
+}
+
+std::optional<Instant> Router::LastStartBeside(env::LoopId loop) const {
+  return loop == last_starter_ ? last_start_beside_ : last_start_;
+}
+
 Task<absl::StatusOr<txn::TimestampBlock>> Router::GetTimestampBlock(uint32_t spares) {
+  NoteStart(env::kNodeLoop);
   const absl::StatusOr<Timestamp> first = co_await GetTimestamps(1 + spares);
   if (!first.ok()) co_return first.status();
   co_return txn::TimestampBlock{*first, spares};
@@ -438,12 +432,13 @@ Task<void> Router::FetchTimestamps() {
     const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));
     uint64_t next = response.ok() ? response->timestamps().first() : 0;
     if (response.ok()) {
-      election_mark_ = response->timestamps().election_mark();
-      marked_through_ = next + total - 1;
-      id_floor_ = std::max(id_floor_, response->timestamps().id_floor());
-      cluster_version_ = std::max(cluster_version_, response->timestamps().cluster_version());
-      schema_revision_ = std::max(schema_revision_, response->timestamps().schema_revision());
-      users_revision_ = std::max(users_revision_, response->timestamps().users_revision());
+      const auto& block = response->timestamps();
+      news_.election_mark = block.election_mark();
+      news_.marked_through = next + total - 1;
+      news_.id_floor = std::max(news_.id_floor, block.id_floor());
+      news_.cluster_version = std::max(news_.cluster_version, block.cluster_version());
+      news_.schema_revision = std::max(news_.schema_revision, block.schema_revision());
+      news_.users_revision = std::max(news_.users_revision, block.users_revision());
     }
     for (Waiter& waiter : batch) {
       if (!response.ok()) {
@@ -460,7 +455,7 @@ Task<void> Router::FetchTimestamps() {
 
 uint32_t Router::ClusterVersion() const {
   const v1::MetaStateView* const meta = host_.KnownMeta();
-  return shard::VersionOf(std::max(cluster_version_, meta ? meta->cluster_version() : 0));
+  return shard::VersionOf(std::max(news_.cluster_version, meta ? meta->cluster_version() : 0));
 }
 
 Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
@@ -469,7 +464,7 @@ Task<absl::StatusOr<std::shared_ptr<const v1::Schema>>> Router::Schema() {
       schema_ = std::make_shared<const v1::Schema>(schema);
   };
   if (const v1::MetaStateView* const meta = host_.KnownMeta()) take(meta->schema());
-  if (schema_->revision() < schema_revision_) {
+  if (schema_->revision() < news_.schema_revision) {
     v1::MetaRequest request;
     request.mutable_get_state();
     const absl::StatusOr<v1::MetaResponse> response = co_await AskMeta(std::move(request));

@@ -19,6 +19,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,7 @@
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/peer_link.h"
 #include "core/cluster/topology/detours.h"
+#include "core/cluster/topology/encoded_request.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "core/shard/shard_map.h"
@@ -84,11 +86,18 @@ class Router final : public txn::ShardClient {
   Task<absl::StatusOr<Timestamp>> GetTimestamp() override;
   Task<absl::StatusOr<txn::TimestampBlock>> GetTimestampBlock(uint32_t spares) override;
   Task<absl::StatusOr<txn::IdBlock>> AllocateIds(uint32_t count) override;
-  uint64_t IdFloor() const override { return id_floor_; }
+  uint64_t IdFloor() const override { return news_.id_floor; }
   uint32_t ClusterVersion() const override;
   bool HoldsVersion() const override { return host_.holds_version(); }
   bool IsOnlyNode() const override { return options_.peers.size() == 1; }
-  uint64_t users_revision() const { return users_revision_; }
+  std::optional<Instant> LastStartOnOtherLoop() const override {
+    return LastStartBeside(env::kNodeLoop);
+  }
+  uint64_t users_revision() const { return news_.users_revision; }
+  const TimestampNews& news() const { return news_; }
+  // The gateway of that loop begins a transaction.
+  void NoteStart(env::LoopId loop);
+  std::optional<Instant> LastStartBeside(env::LoopId loop) const;
   // Whether a message of the node has arrived lately.
   bool Hears(NodeId node) const { return host_.Hears(node); }
   bool HasFaultyLink(NodeId node) const { return host_.HasFaultyLink(node); }
@@ -103,6 +112,8 @@ class Router final : public txn::ShardClient {
   // As Send, but reuses the memory of `*response`, which must outlive the task. A long scan
   // would otherwise spend much of its time allocating entries.
   Task<absl::Status> SendInto(ShardId shard, v1::ShardRequest request, v1::ShardResponse* response);
+  // As Send. Returns the encoded ShardResponse.
+  Task<absl::StatusOr<std::string>> SendEncoded(EncodedRequest request);
   // The first of `count` timestamps in a row, all issued after the call.
   Task<absl::StatusOr<Timestamp>> GetTimestamps(uint32_t count, bool for_new_leader = false);
   Task<absl::StatusOr<v1::MetaResponse>> AskMeta(v1::MetaRequest request);
@@ -131,11 +142,12 @@ class Router final : public txn::ShardClient {
     kAtOnce,        // kSlowCallFor applies
     kWhileHeard,    // kBusyFor applies
   };
-  // Calls the leader of `group` until `again(body)` says that the answer is final.
-  Task<absl::StatusOr<std::string>> CallLeader(ShardId group, std::string body,
+  // Calls the leader of `group` until `again(body)` says that the answer is final. The arguments
+  // outlive the task.
+  Task<absl::StatusOr<std::string>> CallLeader(ShardId group, const std::string& body,
                                                std::function<bool(const std::string&)> again,
                                                Patience patience = Patience::kNone,
-                                               const v1::ShardRequest* read = nullptr);
+                                               const EncodedRequest* read = nullptr);
   bool IsAlive(NodeId node) const;
   absl::Status FailureOf(const CallResult& answer, ShardId group, NodeId asked) const;
 
@@ -143,7 +155,7 @@ class Router final : public txn::ShardClient {
   Reader ReaderAt(Timestamp ts) const;
   // Sends `read` without anything to read, which a leader answers without a worker. The result is
   // resolved only if it does.
-  Completion<bool> ProbeLeader(NodeId leader, ShardId group, const v1::ShardRequest& read);
+  Completion<bool> ProbeLeader(NodeId leader, const EncodedRequest& read);
   // Ends a call that may wait very long once its statement has stopped or its leader is silent.
   void WatchRead(Timestamp ts, NodeId leader, Instant begun, Completion<CallResult> call);
   Task<void> FetchTimestamps();
@@ -162,14 +174,10 @@ class Router final : public txn::ShardClient {
   std::multimap<Timestamp, const absl::Status*> readers_;
   std::vector<Waiter> waiting_;
   bool fetching_ = false;
-  // Of the newest block of timestamps: its election mark, and its last timestamp.
-  uint64_t election_mark_ = 0;
-  uint64_t marked_through_ = 0;
-  // The highest that came with a timestamp.
-  uint64_t id_floor_ = 0;
-  uint32_t cluster_version_ = 0;
-  uint64_t schema_revision_ = 0;
-  uint64_t users_revision_ = 0;
+  TimestampNews news_;
+  env::LoopId last_starter_;
+  std::optional<Instant> last_start_;
+  std::optional<Instant> last_start_beside_;  // on another loop than `last_starter_`
   std::shared_ptr<const v1::Schema> schema_ = std::make_shared<const v1::Schema>();
 };
 

@@ -16,6 +16,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,6 +77,8 @@ class ShardClient {
   virtual bool HoldsVersion() const { return false; }
   // Whether the cluster has no other node, which could be waiting for this one.
   virtual bool IsOnlyNode() const { return false; }
+  // When the gateway of another loop of this node last began a transaction, as of the last answer.
+  virtual std::optional<Instant> LastStartOnOtherLoop() const { return std::nullopt; }
   // Runs here what shards below cluster version 3 cannot (core/graph/node_program.h).
   virtual absl::StatusOr<std::string> RunProgram(absl::string_view program,
                                                  std::vector<graph::Node> nodes) {

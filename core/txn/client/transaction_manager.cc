@@ -192,7 +192,10 @@ void TransactionManager::NoteCommit(Duration took) { running_->NoteCommit(took);
 bool TransactionManager::RunsAlone(Instant begun) {
   if (!client_.IsOnlyNode()) return false;
   const Instant now = client_.Now();
-  if (running_->transactions > 1 || running_->last_overlap >= begun) running_->last_shared = now;
+  if (running_->transactions > 1 || running_->last_overlap >= begun ||
+      client_.LastStartOnOtherLoop() >= begun) {
+    running_->last_shared = now;
+  }
   return !running_->last_shared.has_value() || now - *running_->last_shared > kSharedFor;
 }
 

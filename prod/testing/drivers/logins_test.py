@@ -106,7 +106,7 @@ class LoginsTest(ClusterTest):
             with self.cheap(what, node.pid()):
                 send(address, HTTP2_PREFACE, start, *[frame(9, 0, 1, b"x" * 16384)] * 4000)
 
-    def test_network_threads(self):
+    def test_gateway_loops(self):
         cluster = self.cluster(size=1)
         cluster.more = lambda node: {"node": {"processors": 8}}
         node = self.with_users(cluster)

@@ -93,6 +93,7 @@ class StatementsDrill {
       if (console_.rng().Chance(2, 3)) OverloadTheWorkers();
       RepeatForwardedWrites();
       RetryALostWrite();
+      UseTheSchemaInATransaction();
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
@@ -501,6 +502,31 @@ class StatementsDrill {
     console_.ExpectAnswer(late.response.rows().rows().empty(),
                           "a write has run again after its client was answered", late);
     console_.Insist(CypherCommand(match + " REMOVE n.open"));
+  }
+
+  void UseTheSchemaInATransaction() {
+    console_.Note("change and list the schema in a transaction");
+    v1::ClientRequest request;
+    request.mutable_begin();
+    const StreamRef begun = Open(request, 0);
+    console_.RunUntil(Console::kPatience,
+                      [&] { return !begun->transaction.empty() || begun->last->has_value(); });
+    const std::pair<const char*, int> steps[] = {
+        {"CREATE INDEX drill_step FOR (n:DrillStep) ON (n.step)", 0},
+        {"CALL db.awaitIndex('drill_step')", 0},
+        {"SHOW INDEXES WHERE name = 'drill_step' AND state = 'ONLINE'", 1},
+        {"SHOW TRANSACTIONS WHERE currentQuery STARTS WITH 'SHOW TRANSACTIONS WHERE'", 1},
+        {"DROP INDEX drill_step", 0},
+        {"SHOW INDEXES WHERE name = 'drill_step'", 0}};
+    uint64_t step = 0;
+    for (const auto& [text, rows] : steps) {
+      const CallResult result = Step(*begun, CypherCommand(text), ++step);
+      console_.ExpectAnswer(Succeeded(result) && result.response.rows().rows_size() == rows,
+                            absl::StrCat("`", text, "` does not return ", rows, " rows"), result);
+    }
+    request.mutable_commit();
+    const CallResult committed = Step(*begun, request, ++step);
+    console_.ExpectAnswer(Succeeded(committed), "a commit failed", committed);
   }
 
   Console& console_;

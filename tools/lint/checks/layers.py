@@ -42,7 +42,7 @@ _INNER = {
     "core/cypher": [{"value"}, {"api"}, {"parser"}, {"expression"}, {"library"}, {"binder"},
                     {"cost"}, {"runtime"}, {"operators"}, {"optimizer"}, {"planner"}, {""}],
     "core/cluster": [{"api"}, {"peer"}, {"topology"}, {"replica"}, {"control"}, {"read_cache"},
-                     {"statement"},
+                     {"statement"}, {"loops"},
                      {"schema", "members", "live", "backup", "feed"}, {"scrub"}, {"admin"},
                      {"node"}],
 }
