@@ -28,7 +28,7 @@ class Deployment:
         self.processes = [self.source, *self.new.nodes, self.proxy]
         self._relays = {each: Relay(functools.partial(BoltLink, cutter=cutter))
                         for each in self.processes}
-        # Every round has nodes with and without network threads, whatever the machine.
+        # By default, a round has nodes with and without gateway loops, whatever the machine.
         self.old.more = self.new.more = lambda node: {
             "node": {"processors": 2 if node is self.new.nodes[1] else 8},
             **settings, **self._bolt_section(node)}

@@ -25,8 +25,8 @@ from clients import MODES, Clients, Driver  # noqa: E402
 from cuts import CUTS, Cutter  # noqa: E402
 from deployment import Deployment  # noqa: E402
 from history import COMMITTED, FAILED, UNKNOWN, History  # noqa: E402
-from prod.testing.launcher.nodes import Failure, Programs  # noqa: E402
-from schedule import EVENTS, GRAY_FAULTS, Schedule  # noqa: E402
+from prod.testing.launcher.nodes import Failure, Programs, Sections  # noqa: E402
+from schedule import EVENTS, LONG_ROUND_FAULTS, Schedule  # noqa: E402
 
 _CLIENTS = 7
 _COMMITS_PER_SECOND_MIN = 2  # even an overloaded machine reaches this
@@ -39,7 +39,7 @@ def check_coverage(history: History, drivers: list[Driver], seconds: int,
     """A round in which little has happened proves nothing."""
     required = (*EVENTS, *CUTS, *workload.KINDS, *MODES, *(driver.name for driver in drivers),
                 *((aging.CHURN, aging.SCRUB) if aged else ()),
-                *(GRAY_FAULTS if seconds >= _GRAY_FROM_SECONDS else ()))
+                *(LONG_ROUND_FAULTS if seconds >= _GRAY_FROM_SECONDS else ()))
     if missing := [name for name in required if not history.counts[name]]:
         raise Failure(f"never happened or never committed: {', '.join(missing)}")
     if history.counts[COMMITTED] < _COMMITS_PER_SECOND_MIN * seconds:
@@ -54,7 +54,9 @@ def run_round(options: argparse.Namespace, folder: Path, history: History) -> No
     seats = chance.sample([drivers[i % len(drivers)] for i in range(_CLIENTS)], _CLIENTS)
     cutter = Cutter(history, options.seed)
     programs = Programs(options.graphdb, options.cli)
-    settings = aging.SETTINGS if options.aged else {}
+    settings: Sections = dict(aging.SETTINGS) if options.aged else {}
+    if options.gateway_loops is not None:
+        settings["node"] = {"gateway_loops": options.gateway_loops}
     with (Deployment(folder, programs, options.proxy, cutter, settings) as deployment,
           Clients(seats, history, folder, options.seed, options.aged) as clients):
         deployment.start()
@@ -95,6 +97,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--seed", type=int, default=os.environ.get("GRAPHDB_SEED", "1"))
     parser.add_argument("--aged", action="store_true",
                         help="use churned data, small caches and frequent scrubs")
+    parser.add_argument("--gateway-loops", type=int,
+                        help="of every node; by default, one node has none and the others four")
     parser.add_argument("--python", type=Path, help="an interpreter that has the package neo4j")
     parser.add_argument("--out", type=Path, help="receives the history and logs of a failure",
                         default=os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR", "out/blackbox"))
@@ -115,17 +119,19 @@ def main() -> int:
         except KeyboardInterrupt:
             return _EXIT_INTERRUPTED
         except Failure as failure:
+            loops = options.gateway_loops
             kept = options.out / f"seed-{options.seed}"
             keep_evidence(Path(folder), history, kept)
             print(f"FAILED: {failure}".replace(folder, str(kept)), f"history and logs: {kept}",
                   f"repeat: tools/dev campaign blackbox {options.seconds} --seed {options.seed}"
+                  + ("" if loops is None else f" --gateway-loops {loops}")
                   + " --aged" * options.aged, sep="\n")
             return 1
     counts = history.counts
     print(f"clean after {history.now():.0f} s: {counts[COMMITTED]} committed, {counts[FAILED]} "
           f"failed, {counts[UNKNOWN]} unknown;",
           ", ".join(f"{name}: {counts[name]}" for name in
-                    (*EVENTS, *GRAY_FAULTS, *CUTS, *shopping.KINDS, aging.CHURN, aging.SCRUB)
+                    (*EVENTS, *LONG_ROUND_FAULTS, *CUTS, *shopping.KINDS, aging.CHURN, aging.SCRUB)
                     if counts[name]))
     return 0
 

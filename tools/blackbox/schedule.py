@@ -25,6 +25,8 @@ KILL, PAUSE, REPLACE, CUTOVER, ROLLBACK, DISTURBED_SWITCH = EVENTS = (
     "kill", "pause", "replace", "cutover", "rollback", "fault during a switch")
 SLOW_DISK, LOST_FRAMES, FREEZES, CLOCK_STEP = GRAY_FAULTS = (
     "slow disk", "lost frames", "freezes", "clock step")
+KILL_ALL = "kill of all nodes"
+LONG_ROUND_FAULTS = (*GRAY_FAULTS, KILL_ALL)
 
 # Some outages end before the other nodes hold an election, and some after.
 _OUTAGE_SECONDS = (0.2, 2.5)
@@ -32,7 +34,6 @@ _FAULT_DELAY_SECONDS_MAX = 0.15  # after the command for a switch has started
 _GRAY_SECONDS = (4, 9)  # long enough for the node to be found unfit
 _CLOCK_STEPS_SECONDS = (-86400, -30, 30, 86400)
 _CALM_SECONDS = 0.5
-_ALL_NODES_SHARE = 0.2  # of the later kills
 _READ_PERCENTAGES = (0, 50, 100)
 
 
@@ -147,7 +148,7 @@ class Schedule:
                   self._route("neo4j", self.deployment.proxy)]
         self.clients.use(routes)
         self._migrate("finalize")
-        kinds = [KILL, PAUSE, REPLACE, *(GRAY_FAULTS if self.gray else ())]
+        kinds = [KILL, PAUSE, REPLACE, *(LONG_ROUND_FAULTS if self.gray else ())]
         self.chance.shuffle(kinds)
         for step in self._repeat(len(kinds), until):
             kind, victim = kinds[step % len(kinds)], self.chance.choice(nodes)
@@ -155,7 +156,7 @@ class Schedule:
                 self._replace(victim)
             elif kind in GRAY_FAULTS:
                 self._ail(kind, victim, direct[nodes.index(victim) - 1])
-            elif kind == KILL and step >= len(kinds) and self.chance.random() < _ALL_NODES_SHARE:
+            elif kind == KILL_ALL:
                 self._outage(kind, nodes)
             else:
                 self._outage(kind, [victim])
@@ -165,7 +166,7 @@ class Schedule:
         return routes
 
     def _outage(self, kind: str, victims: list[Node]) -> None:
-        fault = self.deployment.killed if kind == KILL else self.deployment.paused
+        fault = self.deployment.paused if kind == PAUSE else self.deployment.killed
         with fault(victims):
             self.history.note(kind, " ".join(map(self.deployment.name_of, victims)))
             time.sleep(self.chance.uniform(*_OUTAGE_SECONDS))

@@ -29,7 +29,7 @@ STEPS = {
        for release in ("da933b8", "a48dfe6", "775458e", "cfc64e6")},
     **{name: Step(f"tools/dev campaign {name}")
        for name in ("package", "containers", "blackbox", "disk-faults", "libraries", "applications",
-                    "neo4j", "parity", "rocks")},
+                    "neo4j", "parity", "rocks", "threads")},
     "blackbox-aged": Step("tools/dev campaign blackbox 300 --aged"),
     "sanitizers": Step("tools/dev nightly sanitizers"),
     "fuzz": Step("env GRAPHDB_FUZZ_SECONDS=60 tools/dev nightly fuzz"),
