@@ -42,6 +42,7 @@ struct Options {
   std::vector<std::string> addresses;
   std::string operation;
   uint64_t clients = 1;
+  uint64_t connections = 1;  // to each address
   uint64_t keys = 1;
   double warmup_s = 1;
   double duration_s = 5;
@@ -227,7 +228,9 @@ class Load {
         clients_(options.clients) {
     grpc::ChannelArguments arguments;
     arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-    for (const std::string& address : options.addresses) {
+    arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+    for (size_t i = 0; i < options.connections * options.addresses.size(); ++i) {
+      const std::string& address = options.addresses[i % options.addresses.size()];
       const std::shared_ptr<grpc::Channel> channel =
           grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
       stubs_.push_back({v1::GraphService::NewStub(channel), etcdserverpb::KV::NewStub(channel)});
@@ -337,6 +340,7 @@ int main(int argc, char** argv) {
       ->required()
       ->check(CLI::IsMember(graphdb::Operations()));
   app.add_option("--clients", options.clients, "Calls in flight")->check(CLI::Range(1, 1000));
+  app.add_option("--connections", options.connections, "To each node")->check(CLI::Range(1, 1000));
   app.add_option("--keys", options.keys)->required()->check(CLI::Range(1000, 100'000'000));
   app.add_option("--warmup", options.warmup_s, "Seconds")->check(CLI::Range(0.0, 3600.0));
   app.add_option("--duration", options.duration_s, "Seconds")->check(CLI::Range(0.1, 3600.0));

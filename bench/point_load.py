@@ -36,11 +36,13 @@ def _process_clocks(pids: list[int]) -> Clocks:
 class PointLoad:
     """Creating it fills the servers with keys. A failed call fails the benchmark."""
 
-    def __init__(self, bench: Bench, servers: Database | Peer, keys: int = 10_000) -> None:
+    def __init__(self, bench: Bench, servers: Database | Peer, keys: int = 10_000,
+                 connections: int = 1) -> None:
         self.bench = bench
         self.servers = servers
         self.command: list[Word] = [bench.program("point_load"), "--address", *servers.addresses,
-                                    "--keys", str(bench.count(keys, least=1000))]
+                                    "--keys", str(bench.count(keys, least=1000)),
+                                    "--connections", str(connections)]
         run(*self.command, "--clients", "64",
             "--operation", "fill" if isinstance(servers, Database) else "etcd-fill")
 

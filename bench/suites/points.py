@@ -117,7 +117,7 @@ def threads_of_orders(bench: Bench) -> Figures:
 
 def threads_of_points(bench: Bench) -> Figures:
     with _both_builds(bench, 8) as databases:
-        loads = [PointLoad(bench, database) for database in databases]
+        loads = [PointLoad(bench, database, connections=4) for database in databases]
         for work, operation in (("Lookup", "cypher-read"), ("Update", "cypher-write")):
             sides = take_turns(loads, bench.rounds(5), lambda load: load.turn(
                 operation, 1.5, warmup=0.3, clocks=_thread_clocks))
@@ -137,6 +137,6 @@ def lone_write(bench: Bench) -> Figures:
 LOOPS = Suite(
     "loops", "Three nodes of this build and three of the baseline take turns, with nine shards and"
     " `node.processors: 8`, or 2 for the lone client. Orders come from 32 clients, and lookups and"
-    " updates from 64. At the ceiling, the busiest thread would use a whole core. A ratio is the"
-    " median of the ratios within each round.",
+    " updates from 64, which share four connections to each node. At the ceiling, the busiest"
+    " thread would use a whole core. A ratio is the median of the ratios within each round.",
     {"orders": threads_of_orders, "points": threads_of_points, "lone-write": lone_write})
