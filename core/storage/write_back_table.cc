@@ -168,6 +168,7 @@ bool WriteBackTable::Takes(const env::KvBatch& batch) const {
 
 bool WriteBackTable::TryCollect(ShardId shard, env::KvBatch* batch) {
   if (entries_.use_count() > 1) entries_ = std::make_shared<Entries>(*entries_);
+  GRAPHDB_CHECK_EQ(entries_.use_count(), 1) << "an open iterator would see a later write";
   std::vector<Entries::iterator> places;
   places.reserve(batch->ops().size());
   for (const Op& op : batch->ops()) {
@@ -182,6 +183,7 @@ bool WriteBackTable::TryCollect(ShardId shard, env::KvBatch* batch) {
     const bool puts = op.kind == Kind::kPut;
     Entry& entry =
         entries_->try_emplace(*place++, std::move(op.key), Entry{{}, shard, puts})->second;
+    GRAPHDB_CHECK(entry.shard == shard) << "the key would become durable with another shard";
     entry.value = puts ? std::optional(std::move(op.value)) : std::nullopt;
   }
   return true;
@@ -189,8 +191,10 @@ bool WriteBackTable::TryCollect(ShardId shard, env::KvBatch* batch) {
 
 absl::Status WriteBackTable::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
   GRAPHDB_RETURN_IF_ERROR(failure_);
+  GRAPHDB_CHECK(entries_->size() < limits_.keys && bytes_ < limits_.bytes);
   if (!Takes(batch)) {
     if (!GRAPHDB_MUTANT("rule-L10.drains-before-bypass")) GRAPHDB_RETURN_IF_ERROR(Drain());
+    GRAPHDB_CHECK(last_indexes_.empty()) << "a batch would overtake collected ones";
     return engine_.Write(shard, index, std::move(batch));
   }
   while (!TryCollect(shard, &batch)) GRAPHDB_RETURN_IF_ERROR(Drain());
@@ -218,6 +222,7 @@ absl::Status WriteBackTable::Drain() {
     process_.Halt(failure_);
     return failure_;
   }
+  GRAPHDB_CHECK(written.ok()) << written;
   entries_ = std::make_shared<Entries>();
   last_indexes_.clear();
   bytes_ = 0;
@@ -257,6 +262,7 @@ std::unique_ptr<env::KvReader> WriteBackTable::Snapshot() {
 // After a failure, `done` is dropped with the halted process.
 void WriteBackTable::RequestFlush(Done done) {
   if (GRAPHDB_MUTANT("rule-L10.drains-before-flush") || Drain().ok()) {
+    GRAPHDB_CHECK(failure_.ok());
     engine_.RequestFlush(std::move(done));
   }
 }

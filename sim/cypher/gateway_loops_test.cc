@@ -59,6 +59,24 @@ TEST_F(GatewayLoopsTest, AStepSeesAnIndexThatWasCreatedJustBefore) {
               testing::HasSubstr("IndexSeek"));
 }
 
+TEST_F(GatewayLoopsTest, ALongTransactionIsKeptAlive) {
+  v1::ClientRequest request;
+  request.mutable_begin();
+  const std::string id = cluster_.Call(NodeId(0), request).response.transaction_id();
+  request.mutable_transaction()->set_id(id);
+  EXPECT_NE(cluster::Node::LoopOf(request.transaction()), env::kNodeLoop);
+  request.mutable_query()->set_text("CREATE (:Late)");
+  ASSERT_FALSE(cluster_.Call(NodeId(0), request).response.has_error());
+  for (int i = 0; i < 24; ++i) {
+    cluster_.Query("CREATE ()");
+    cluster_.RunFor(Duration::Seconds(5));
+  }
+  request.mutable_query()->set_text("MATCH (n) RETURN count(n)");
+  const v1::ClientResponse counted = cluster_.Call(NodeId(0), request).response;
+  ASSERT_FALSE(counted.has_error()) << counted.error().message();
+  EXPECT_EQ(counted.rows().rows(0).values(0).int_value(), 1) << "it still has its snapshot";
+}
+
 TEST_F(GatewayLoopsTest, AnIdOfNoLoopNamesNoTransaction) {
   for (const char last : {'\x80', '\x81', '\x83', '\xff'}) {
     v1::ClientRequest request;

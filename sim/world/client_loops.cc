@@ -30,6 +30,7 @@ void ClientLoops::Handle(v1::ClientRequest request, cluster::Reply reply,
   };
   if (loops_ == nullptr)
     return on_node_loop(std::move(request))(std::move(reply), std::move(backlog));
+  node_.CheckLoops();
   const env::LoopId id = DrawLoop(request);
   auto arrive = [&loop = node_.client_loop(id), on_node_loop, request = std::move(request),
                  reply = std::move(reply), backlog = std::move(backlog)]() mutable {

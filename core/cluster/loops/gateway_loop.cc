@@ -33,11 +33,14 @@ void GatewayLoop::Learn(NodeView view) {
   router_.Learn(view);
   if (view.facts != view_.facts) gateway_.Learn(*view.facts);
   view_ = std::move(view);
+  GRAPHDB_CHECK(view_.facts == nullptr || gateway_.catalog() == view_.facts->catalog);
 }
 
 Readers GatewayLoop::Tick() {
   gateway_.Tick();
-  return router_.readers();
+  Readers readers = router_.readers();
+  GRAPHDB_CHECK(readers.empty() || gateway_.running() > 0) << "a reader has outlived its statement";
+  return readers;
 }
 
 bool GatewayLoop::Takes(const v1::ClientRequest& request, const Principal& principal) {

@@ -197,6 +197,20 @@ WorkStats Gateways::PeekAtWork() {
   return Sum(parts);
 }
 
+bool Gateways::CheckView() const {
+  const v1::MetaStateView& meta = cluster_->host.Meta();
+  if (!view_.state.is_open) return false;
+  GRAPHDB_CHECK(view_.state.knows_users);
+  GRAPHDB_CHECK_EQ(view_.users->revision(), meta.users().revision());
+  GRAPHDB_CHECK_EQ(view_.state.schema_revision, meta.schema().revision());
+  GRAPHDB_CHECK_EQ(facts_revision_, meta.schema().revision());
+  GRAPHDB_CHECK_GE(view_.state.cluster_version, meta.cluster_version());
+  GRAPHDB_CHECK_EQ(view_.state.import_yields, meta.copy().yields());
+  GRAPHDB_CHECK(*view_.map == router_.map() && !view_.map->empty());
+  GRAPHDB_CHECK(view_.facts != nullptr);
+  return true;
+}
+
 void Gateways::VisitAll(absl::FunctionRef<void(Gateway&)> visit) {
   visit(own_);
   for (const OtherLoop& other : others_) visit(other.state->gateway());

@@ -61,6 +61,8 @@ class Gateways {
 
   // These are only for the simulator, whose loops share one thread.
   WorkStats PeekAtWork();
+  // Checks invariant 2 between two events. Returns whether the gateway loops admit requests.
+  bool CheckView() const;
   void VisitAll(absl::FunctionRef<void(Gateway&)> visit);
   void SetImageListener(ImageListener listener);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/cluster/admin/command_table.h"
 #include "core/cluster/node/past_read.h"
@@ -40,6 +41,15 @@ Gateways::Admission ClientGate::Admission() const {
   const bool knows_users = KnowsUsers();
   return {knows_users, knows_users && is_formed && !presence_.IsAnyDiskLow() &&
                            !drainer_.started() && !clients_.ShiftsReads()};
+}
+
+void ClientGate::CheckLoops() const {
+  if (!gateways_.CheckView()) return;
+  GRAPHDB_CHECK(KnowsUsers()) << "the gateway loops go by an outdated list of users";
+  GRAPHDB_CHECK(groups_.started() && groups_.HasMajorityOfPeers());
+  GRAPHDB_CHECK(!presence_.IsAnyDiskLow());
+  GRAPHDB_CHECK(!drainer_.started());
+  GRAPHDB_CHECK(!clients_.ShiftsReads());
 }
 
 v1::ClientResponse ClientGate::Forming() const {

@@ -47,6 +47,8 @@ class ClientGate {
   bool KnowsUsers() const;
   // For the gateway loops, which admit requests themselves while Handle has nothing to decide.
   Gateways::Admission Admission() const;
+  // Checks rule W5 between two events.
+  void CheckLoops() const;
   const live::ClientEntry& clients() const { return clients_; }
   // Reads of the past that have had no response. The gateway may not know of them yet.
   size_t past_reads() const { return past_reads_; }

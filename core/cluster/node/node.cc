@@ -570,6 +570,7 @@ std::string Node::WhyNotReady() const { return impl_->WhyNotReady(); }
 v1::NodeScrub Node::scrub() const { return impl_->scrubber().Describe(); }
 const control::Context& Node::context() const { return impl_->context(); }
 
+void Node::CheckLoops() const { impl_->gate().CheckLoops(); }
 Gateways& Node::gateways() const { return impl_->gateways(); }
 
 MemoryView Node::memory() const {

@@ -90,6 +90,8 @@ class Node {
   const std::vector<PeerSpec>& peers() const;
   AdjacencyStats adjacency() const;
   void CollectWork(absl::AnyInvocable<void(const WorkStats&)> done);
+  // Checks what the gateway loops have been told (rule W5). Call it between two events.
+  void CheckLoops() const;
   // These four reach into every loop. They are only for the simulator, which has one thread.
   WorkStats work() const;
   MemoryView memory() const;

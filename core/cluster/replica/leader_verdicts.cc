@@ -1,5 +1,6 @@
 #include "core/cluster/replica/leader_verdicts.h"
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster {
@@ -22,6 +23,8 @@ LeaderVerdicts::Use LeaderVerdicts::Take(Term term, LogIndex index) {
   if (runs_.front().first > index.value() && !GRAPHDB_MUTANT("rule-T13.names-the-entry")) {
     return Use::kUnknown;
   }
+  GRAPHDB_CHECK(runs_.front().term == term) << "a verdict is about an entry of another leader";
+  GRAPHDB_CHECK(term > distrusted_through_);
   return index.value() % sample_ == 0 ? Use::kCompare : Use::kTrust;
 }
 

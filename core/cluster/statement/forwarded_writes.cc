@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 
 namespace graphdb::cluster::statement {
@@ -29,6 +30,9 @@ Reply ReplyToForwarder(Completion<v1::ForwardedAnswer> done) {
         error.reason() == v1::OUTCOME_UNKNOWN || error.reason() == v1::PARTIALLY_APPLIED;
     answer.set_no_effect(error.code() != 0 &&
                          (!is_in_doubt || GRAPHDB_MUTANT("rule-T14.reports-doubt")));
+    GRAPHDB_CHECK(!answer.no_effect() ||
+                  (error.code() != 0 && error.reason() != v1::OUTCOME_UNKNOWN))
+        << "a write that may have committed is reported as having no effect";
     done.Resolve(std::move(answer));
   };
 }

@@ -74,6 +74,7 @@ class Gateway {
   v1::Role RequiredRole(const v1::QueryRequest& query);
   // Keeps long transactions alive. Call it several times a second.
   void Tick();
+  std::shared_ptr<const graph::Catalog> catalog() const { return plans_.SharedCatalog(); }
   size_t running() const;
   size_t open_transactions() const;
   // Without those of the read cache.

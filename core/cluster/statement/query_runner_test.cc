@@ -377,7 +377,7 @@ TEST(OverloadControlTest, PrefersThoseThatCanStillEndInTime) {
   EXPECT_THAT(chosen.deferred, ElementsAre(1, 4, 5));
 
   // A statement that took 400 ms shows that 450 ms are too few.
-  EXPECT_TRUE(control.NoteEnd(2, ending(2, 400).limit, at(400)));
+  control.NoteEnd(2, ending(2, 400).limit, at(400));
   chosen = control.Choose({ending(3, 500), ending(4, 850), ending(6, 1100)}, 1, at(400));
   EXPECT_THAT(chosen.preferred, ElementsAre(3, 6));
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/cluster/statement/write_target.h"
@@ -64,6 +65,10 @@ Task<v1::ClientResponse> WriteForwarder::Run(Statement& statement, v1::ClientReq
     co_return co_await here(statement, std::move(request));
   }
 
+  GRAPHDB_CHECK(request.session() != 0) << "a lost answer could not be settled";
+  GRAPHDB_CHECK(!request.retry() && !request.has_transaction());
+  GRAPHDB_CHECK(slot.has_value() && statement.stopped().ok());
+  GRAPHDB_CHECK_SIM(shards.features().forwarded_writes);
   v1::ForwardedWrite write;
   write.set_timeout_ms(static_cast<uint32_t>(allowed.milliseconds()));
   write.set_name(statement.control()->contention.name);
@@ -77,6 +82,7 @@ Task<v1::ClientResponse> WriteForwarder::Run(Statement& statement, v1::ClientReq
   std::vector<v1::ClientResponse> responses = ResponsesOf(answer);
   if (!responses.empty()) {
     GRAPHDB_COVER("statement.write_forwarded");
+    GRAPHDB_CHECK_SIM(responses.back().last() && responses.back().error().code() == 0);
     ++forwarded_total_;
     for (size_t i = 0; i + 1 < responses.size(); ++i) statement.Send(std::move(responses[i]));
     co_return std::move(responses.back());
