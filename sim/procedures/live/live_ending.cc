@@ -146,7 +146,8 @@ void Ending::TakeNextStep() {
   } else if (state.paused()) {
     terminals_.Command(Action::kResume);
   } else if (state.read_mismatches() != 0) {
-    if (!Verify(parts_)) deployment_.For(kPause);
+    // A verification needs a follower that has caught up.
+    if (!Verify(parts_) && deployment_.For(kPause) && !AwaitSync(parts_, kSyncLimit)) StopClients();
   } else if (!AwaitSync(parts_, kSyncLimit)) {
     StopClients();  // they may write faster than the smallest pages can carry
   } else if (drill_ != nullptr) {
