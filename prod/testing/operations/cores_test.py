@@ -94,7 +94,7 @@ class CoresTest(ClusterTest):
             cluster.cli("exec", f"CREATE INDEX FOR (n:L{number}) ON (n.p)")
             cluster.cli("exec", f"MATCH (p:P {{i: {number + 1}}}) SET p.seen = true")
             self.assertEqual(cluster.value("MATCH (p:P) RETURN sum(p.i)", **bob), 3000 * 3001 // 2)
-            self.assertEqual(cluster.value(spills), 60000)
+            self.assertEqual(cluster.json("--timeout", 120, "query", spills)["rows"], [[60000]])
             self.refused(cluster.attempt("exec", "CREATE ()", **bob), 1, "has the role reader")
             self.refused(cluster.attempt("query", "RETURN 1", GRAPHDB_PASSWORD="old"), 1, "wrong")
 
