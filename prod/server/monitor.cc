@@ -242,10 +242,10 @@ std::optional<Sample> Monitor::TakeSample() {
 
 std::string Monitor::MetricsText() {
   OnLoop<bool>(kScrapeWait, [this](const auto& done) {
-    Collect([](const Sample&) {});
-    const auto arrived = [done, missing = std::make_shared<int>(2)](bool) {
+    const auto arrived = [done, missing = std::make_shared<int>(3)](bool) {
       if (--*missing == 0) done(true);
     };
+    Collect([arrived](const Sample&) { arrived(true); });
     RefreshHealth(arrived);
     AskMigration([this, arrived](const v1::AdminResponse& response) {
       const std::lock_guard<std::mutex> lock(mutex_);
