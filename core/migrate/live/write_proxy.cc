@@ -350,6 +350,11 @@ void WriteProxy::Impl::Received(const RequestPtr& request, const std::string& by
   if (response.last()) return Answered(request, std::move(response));
   if (response.has_progress() && request->hides_progress) return;
   request->delivered = true;
+  // If the rest of the result is lost, the client may simply run the statement again.
+  if (response.statement_kind() == v1::STATEMENT_READ &&
+      !GRAPHDB_MUTANT("rule-M4.proxy-recognizes-read")) {
+    SetMayWrite(*request, false);
+  }
   if (request->message.admin().has_changes()) NoteChanges(response.admin().changes(), *request);
   if (const std::string& id = response.transaction_id(); !id.empty()) {
     transactions_.Begun(id, routes_.Address(request->target));

@@ -404,6 +404,20 @@ TEST_F(WriteProxyTest, NeverResendsAfterAPartOfTheAnswer) {
   EXPECT_NE(answers_[1].error().code(), 0);
 }
 
+TEST_F(WriteProxyTest, OnlyAReadThatBreaksWithinItsResultHasAKnownOutcome) {
+  Start();
+  for (const auto& [kind, reason] : {std::pair(v1::STATEMENT_READ, v1::UNAVAILABLE_SHARD),
+                                     std::pair(v1::STATEMENT_UNSPECIFIED, v1::OUTCOME_UNKNOWN)}) {
+    Ask(Statement("MATCH (n) RETURN n"));
+    Sent sent = Take();
+    v1::ClientResponse part;
+    part.set_statement_kind(kind);
+    sent.call.on_response(part.SerializeAsString());
+    sent.Break();
+    EXPECT_EQ(answers_.back().error().reason(), reason);
+  }
+}
+
 TEST_F(WriteProxyTest, FailsOverAmongTheAddressesOfASide) {
   CutOver();
   Start();
