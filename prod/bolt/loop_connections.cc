@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "prod/env/os_random.h"
 
 namespace graphdb::bolt {
@@ -114,10 +115,14 @@ void LoopConnections::Add(asio::ip::tcp::socket socket, std::shared_ptr<asio::ss
   const asio::ip::tcp protocol = socket.local_endpoint(error).protocol();
   const int descriptor = error ? -1 : socket.release(error);
   if (error) return;
-  asio::ip::tcp::socket moved(io_);
-  if (moved.assign(protocol, descriptor, error)) return void(close(descriptor));
+  // The socket is registered on the thread that will serve it, which may stop before that.
+  auto closer = absl::MakeCleanup([descriptor] { close(descriptor); });
   ++count_;
-  auto open = [this, moved = std::move(moved), tls = std::move(tls)]() mutable {
+  auto open = [this, protocol, descriptor, closer = std::move(closer),
+               tls = std::move(tls)]() mutable {
+    asio::ip::tcp::socket moved(io_);
+    if (ErrorCode failure; moved.assign(protocol, descriptor, failure)) return void(--count_);
+    std::move(closer).Cancel();
     auto stream = std::make_shared<SocketStream>(std::move(moved), std::move(tls));
     std::make_shared<Connection>(std::move(stream), connection_options_, EventsOf(++added_))
         ->Start();
