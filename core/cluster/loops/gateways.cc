@@ -59,7 +59,7 @@ void Gateways::Publish(bool with_facts) {
   const Admission admission = admission_();
   const uint64_t schema_revision = meta.schema().revision();
   if (with_facts) {
-    view_.facts = std::make_shared<const statement::NodeFacts>(services_.cluster->Facts());
+    view_.facts = std::make_shared<const statement::NodeFacts>(services_.Facts());
     facts_revision_ = schema_revision;
   }
   const bool has_facts = view_.facts != nullptr && facts_revision_ == schema_revision;

@@ -9,7 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
-#include "core/cluster/statement/memory_queue.h"
+#include "core/cluster/statement/memory_waits.h"
 #include "core/cluster/statement/query_error.h"
 #include "core/cypher/api/datum_proto.h"
 #include "core/txn/client/batch_executor.h"
@@ -122,7 +122,7 @@ txn::AsyncOr<std::string> Attempt::ExecuteWithMemory(txn::GraphTransaction& tran
     }
     host_.results().Restart({});
     (void)memory.Hold(Reservation::Part::kResults, 0);
-    if (!co_await host_.inputs()->services.memory_queue.AwaitRoom(statement_)) co_return stored;
+    if (!co_await host_.inputs()->services.memory_waits.AwaitRoom(statement_)) co_return stored;
   }
 }
 

@@ -60,7 +60,7 @@ Gateway::Gateway(const NodeOptions& options, const statement::HostLoop& loop,
           shards, loop.env.random.Stream("txn.driving_reads", 0), LimitsOf(options))),
       known_names_(std::make_unique<statement::KnownNames>(transactions_)),
       services_(std::make_unique<statement::Services>(
-          statement::Services{transactions_, *driving_, registry_->memory_queue(), *known_names_,
+          statement::Services{transactions_, *driving_, registry_->memory_waits(), *known_names_,
                               loop.env.csv_files})) {}
 
 Gateway::~Gateway() = default;
@@ -81,6 +81,7 @@ void Gateway::Learn(const statement::NodeFacts& facts) {
   plans_.Learn(facts.catalog);
   images_->Learn(facts.images);
   forwarder_->SetTargets(facts.forwarding_targets);
+  if (facts.memory_is_awaited) registry_->memory_waits().NoteOthersWait();
 }
 
 void Gateway::Tick() {

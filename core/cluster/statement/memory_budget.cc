@@ -90,6 +90,15 @@ bool Reservation::ReserveAhead(bool takes_the_rest) {
   return false;
 }
 
+void Reservation::TakeOver(const Reservation& before, const Reservation& after) {
+  GRAPHDB_CHECK(!after.refused());
+  reserved_ = reserved_ + after.reserved_ - before.reserved_;
+  ahead_ = after.ahead_;
+  refused_bytes_ = 0;
+  peak_ = std::max(peak_, after.peak_);
+  node_peak_ = std::max(node_peak_, after.node_peak_);
+}
+
 void Reservation::ReleaseAhead() {
   if (std::exchange(ahead_, 0) > 0) (void)Resize(held_);  // it shrinks
 }

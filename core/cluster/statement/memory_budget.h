@@ -53,11 +53,14 @@ class Reservation {
   // With `takes_the_rest`, any spare memory above that size will do. Returns false if the budget
   // has no room.
   bool ReserveAhead(bool takes_the_rest);
+  // Adopts the effect of ReserveAhead on a copy, which has changed it from `before` to `after`.
+  void TakeOver(const Reservation& before, const Reservation& after);
   // Gives back what ReserveAhead has reserved and no part uses.
   void ReleaseAhead();
   // Must be called at the end. The destructor does not, because it may run after the node's.
   void ReleaseAll();
 
+  const MemoryBudget& budget() const { return budget_; }
   // By how much a large request could grow now.
   uint64_t Spare() const;
   uint64_t bytes() const { return reserved_; }

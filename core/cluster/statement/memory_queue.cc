@@ -1,35 +1,45 @@
 #include "core/cluster/statement/memory_queue.h"
 
 #include <iterator>
-#include <utility>
 
 #include "core/base/check.h"
-#include "core/base/cover.h"
+#include "core/base/mutant.h"
 
 namespace graphdb::cluster::statement {
+namespace {
 
-Task<bool> MemoryQueue::AwaitRoom(Statement& statement) {
-  GRAPHDB_CHECK(statement.memory().crowded_out());
-  GRAPHDB_COVER("statement.waits_to_run_again");
-  if (waiting_.empty()) moved_ = clock_.Monotonic();
-  Completion<bool> reserved;
-  const uint64_t bytes = statement.memory().bytes();
-  waiting_.emplace(statement.number(), Waiter{&statement, bytes, reserved});
-  held_bytes_ += bytes;
-  statement.SetPhase(Statement::Phase::kWaitingForMemory);
+// A statement that shrinks tells nobody, and a gateway loop learns late that others wait.
+constexpr Duration kMemorySweepPeriod = Duration::Milliseconds(50);
+
+}  // namespace
+
+Task<std::optional<Reservation>> MemoryQueue::AwaitRoom(Place place, Reservation memory) {
+  GRAPHDB_CHECK(memory.crowded_out());
+  if (waiting_.empty()) moved_ = env_.clock.Monotonic();
+  Completion<std::optional<Reservation>> reserved;
+  const bool is_new = waiting_.emplace(place, Waiter{memory, memory.bytes(), reserved}).second;
+  GRAPHDB_CHECK(is_new);
+  held_bytes_ += memory.bytes();
+  ArmSweep();
   Advance();
-  const bool has_room = co_await reserved;
-  co_await statement.Pause(Duration());  // Advance may still be on the stack
-  statement.SetPhase(Statement::Phase::kRunning);
-  co_return has_room;
+  co_return co_await reserved;
+}
+
+void MemoryQueue::Cancel(Place place) {
+  const auto waiter = waiting_.find(place);
+  if (waiter == waiting_.end()) return;
+  Release(waiter, /*has_room=*/false);
+  Advance();
 }
 
 void MemoryQueue::Advance() {
   while (!waiting_.empty()) {
-    Reservation& memory = waiting_.begin()->second.statement->memory();
-    const bool gains_nothing = memory.Spare() + held_bytes_ >= budget_.AttainableFor(UINT64_MAX);
+    Reservation& memory = waiting_.begin()->second.memory;
+    const bool gains_nothing =
+        memory.Spare() + held_bytes_ >= memory.budget().AttainableFor(UINT64_MAX) &&
+        !GRAPHDB_MUTANT("rule-W4.never-wait-for-each-other");
     if (memory.ReserveAhead(/*takes_the_rest=*/gains_nothing)) {
-      moved_ = clock_.Monotonic();
+      moved_ = env_.clock.Monotonic();
       Release(waiting_.begin(), /*has_room=*/true);
     } else if (gains_nothing) {
       Release(std::prev(waiting_.end()), /*has_room=*/false);
@@ -39,21 +49,27 @@ void MemoryQueue::Advance() {
   }
 }
 
+void MemoryQueue::ArmSweep() {
+  if (std::exchange(sweep_armed_, true)) return;
+  env_.scheduler.After(kMemorySweepPeriod, "statement.memory_sweep", [this] { Sweep(); });
+}
+
 void MemoryQueue::Sweep() {
-  const bool is_stuck = clock_.Monotonic() - moved_ >= kPatience;
-  for (auto it = waiting_.begin(); it != waiting_.end();) {
-    const auto waiter = it++;
-    if (is_stuck || !waiter->second.statement->stopped().ok()) Release(waiter, /*has_room=*/false);
-  }
+  sweep_armed_ = false;
   Advance();
+  if (env_.clock.Monotonic() - moved_ >= kPatience) {
+    while (!waiting_.empty()) Release(waiting_.begin(), /*has_room=*/false);
+  }
+  GRAPHDB_CHECK_EQ(waiting_.empty() ? held_bytes_ : 0, 0u);
+  if (!waiting_.empty()) ArmSweep();
 }
 
 void MemoryQueue::Release(Waiters::iterator waiter, bool has_room) {
   GRAPHDB_CHECK_GE(held_bytes_, waiter->second.bytes);
   held_bytes_ -= waiter->second.bytes;
-  Completion<bool> reserved = std::move(waiter->second.reserved);
+  Waiter released = std::move(waiter->second);
   waiting_.erase(waiter);
-  reserved.Resolve(has_room);
+  released.reserved.Resolve(has_room ? std::optional(released.memory) : std::nullopt);
 }
 
 }  // namespace graphdb::cluster::statement

@@ -1,6 +1,6 @@
-// MemoryQueue: the statements that were refused memory only because others held it. Each has given
-// up its work, and waits for a reservation that is several times as large in order to begin again
-// (rule W4).
+// MemoryQueue: the statements of all loops that were refused memory only because others held it.
+// Each has given up its work, and waits for a reservation that is several times as large in order
+// to begin again (rule W4).
 //
 // Invariants:
 //   1. The oldest statement gets its reservation first.
@@ -8,16 +8,17 @@
 //   3. Waiting statements hold the memory of their requests, but never wait for each other. The
 //      oldest then takes what is left, and if that is too little, the youngest gives up.
 //
-// Deterministic thread only.
+// It belongs to the node's loop. Statements reach it through MemoryWaits.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <utility>
 
 #include "core/cluster/statement/memory_budget.h"
-#include "core/cluster/statement/statement.h"
-#include "core/env/clock.h"
+#include "core/env/env.h"
 #include "core/env/task.h"
 
 namespace graphdb::cluster::statement {
@@ -26,32 +27,36 @@ class MemoryQueue {
  public:
   // query.memory_wait
   static constexpr Duration kPatience = Duration::Seconds(5);
+  // When a statement was started, and its number.
+  using Place = std::pair<Instant, uint64_t>;
 
-  MemoryQueue(env::Clock& clock, MemoryBudget& budget) : clock_(clock), budget_(budget) {}
+  explicit MemoryQueue(env::Env& env) : env_(env) {}
 
-  // Requires statement.memory().crowded_out(). Returns false if it got no reservation.
-  Task<bool> AwaitRoom(Statement& statement);
+  // Takes a copy of a reservation that was crowded out. Returns it enlarged, or nothing.
+  Task<std::optional<Reservation>> AwaitRoom(Place place, Reservation memory);
+  // Has no effect if the statement no longer waits.
+  void Cancel(Place place);
   // Call it when memory may have been freed.
   void Advance();
-  // Call it regularly. It also releases the statements that are stopped or have waited too long.
-  void Sweep();
   size_t size() const { return waiting_.size(); }
 
  private:
   struct Waiter {
-    Statement* statement = nullptr;
+    Reservation memory;
     uint64_t bytes = 0;
-    Completion<bool> reserved;
+    Completion<std::optional<Reservation>> reserved;
   };
-  using Waiters = std::map<uint64_t, Waiter>;  // by the statement's number
+  using Waiters = std::map<Place, Waiter>;
 
+  void ArmSweep();
+  void Sweep();
   void Release(Waiters::iterator waiter, bool has_room);
 
-  env::Clock& clock_;
-  MemoryBudget& budget_;
+  env::Env& env_;
   Waiters waiting_;
   uint64_t held_bytes_ = 0;  // by the waiting statements
   Instant moved_;
+  bool sweep_armed_ = false;
 };
 
 }  // namespace graphdb::cluster::statement

@@ -12,6 +12,7 @@
 #include "core/cluster/control/context.h"
 #include "core/cluster/read_cache/image_cache.h"
 #include "core/cluster/statement/forwarding_links.h"
+#include "core/cluster/statement/memory_queue.h"
 #include "core/cluster/statement/temporary_files.h"
 #include "core/cluster/statement/worker_arbiter.h"
 #include "core/cypher/api/system_commands.h"
@@ -30,6 +31,7 @@ struct NodeFacts {
   std::shared_ptr<const graph::Catalog> catalog;
   read_cache::ImageCache::Facts images;
   std::vector<bool> forwarding_targets;
+  bool memory_is_awaited = false;
 };
 
 struct NodeServices {
@@ -40,8 +42,6 @@ struct NodeServices {
               MakeSchemaCommands make)
         : context(cluster), make_schema_commands(make), images(cluster, own, catalog) {}
 
-    NodeFacts Facts() { return {catalog.Shared(), images.facts(), forwarding.targets()}; }
-
     const control::Context& context;
     const MakeSchemaCommands make_schema_commands;
     control::CatalogCache catalog{context};
@@ -51,10 +51,18 @@ struct NodeServices {
   };
 
   NodeServices(const NodeOptions& options, env::Env& env)
-      : files(options, env), arbiter(env.clock, env.workers) {}
+      : files(options, env), arbiter(env.clock, env.workers), memory_queue(env) {}
+
+  // Requires `cluster`.
+  NodeFacts Facts() {
+    GRAPHDB_CHECK(cluster.has_value());
+    return {cluster->catalog.Shared(), cluster->images.facts(), cluster->forwarding.targets(),
+            memory_queue.size() > 0};
+  }
 
   TemporaryFiles files;
   WorkerArbiter arbiter;
+  MemoryQueue memory_queue;
   std::optional<OfCluster> cluster;
 };
 

@@ -74,7 +74,7 @@ Registry::Registry(const NodeOptions& options, const HostLoop& loop, NodeService
       id_prefix_(IdPrefix(options.peers.at(options.self.value()).name)),
       budget_(options.memory_budget_bytes, env_.workers),
       around_{env_, budget_, gate_, options, loop.ToNodeLoop(node.files)},
-      memory_queue_(env_.clock, budget_),
+      memory_waits_(env_.clock, loop.ToNodeLoop(node.memory_queue)),
       arbiter_(loop.ToNodeLoop(node.arbiter)),
       last_number_(
           env_.random.Stream("statement.numbers", 0).Below(kFirstNumberMax / loop.count()) *
@@ -83,6 +83,7 @@ Registry::Registry(const NodeOptions& options, const HostLoop& loop, NodeService
 
 void Registry::Start(v1::ClientRequest request, Statement::Client client, Run run) {
   client.number = last_number_ += loop_.count();
+  client.started = env_.clock.Monotonic();
   client.text = request.has_begin() ? "BEGIN" : Shortened(request.query().text());
   if (request.has_metadata() && request.metadata().ByteSizeLong() <= kMetadataBytesMax &&
       cypher::ParametersFromProto(request.metadata(), kMetadataDepthMax).ok()) {
@@ -94,7 +95,6 @@ void Registry::Start(v1::ClientRequest request, Statement::Client client, Run ru
   const auto entry = std::make_shared<Entry>(around_, std::move(client));
   entry->is_query = request.has_query() && !forwarded_as.has_value();
   entry->is_begin = request.has_begin();
-  entry->started = env_.clock.Monotonic();
   if (entry->statement.may_write()) {
     entry->statement.control()->contention.name = forwarded_as ? *forwarded_as : IdOf(*entry);
   }
@@ -121,7 +121,7 @@ void Registry::ArmTimeout(const EntryRef& entry, const v1::ClientRequest& reques
   const uint32_t most_ms = in_batches && !per_batch ? UINT32_MAX : kTimeoutMsMax;
   entry->timeout_ms = entry->default_timeout ? default_ms : std::min(request.timeout_ms(), most_ms);
   const Duration timeout = Duration::Milliseconds(entry->timeout_ms);
-  statement.control()->deadline = entry->started + timeout;
+  statement.control()->deadline = entry->statement.started() + timeout;
   statement.SetTimeout(timeout);
   if (per_batch) statement.LimitStalls(timeout);
   entry->timer =
@@ -136,7 +136,7 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
   }
   // The memory that becomes free goes first to the statements that wait to run again.
   const bool is_large = budget_.LimitFor(entry->request_bytes) < budget_.bytes();
-  if (is_large && memory_queue_.size() > 0) return false;
+  if (is_large && memory_waits_.AnyWaits()) return false;
   const absl::Status held =
       statement.memory().Hold(Reservation::Part::kRequest, entry->request_bytes);
   if (!held.ok()) {
@@ -155,7 +155,7 @@ bool Registry::TryToAdmit(const EntryRef& entry) {
   Spawn(entry->run(statement, std::move(entry->request)),
         [this, entry](v1::ClientResponse response) {
           Finish(entry, std::move(response));
-          memory_queue_.Advance();
+          memory_waits_.OnMemoryFreed();
           AdmitWaiting();
         });
   return true;
@@ -166,7 +166,8 @@ bool Registry::WaitsInVain(const Entry& entry) const {
   const auto will_free_memory = [](const auto& numbered) {
     return numbered.second->is_huge && numbered.second->admitted;
   };
-  return entry.is_huge && env_.clock.Monotonic() - entry.started >= MemoryQueue::kPatience &&
+  return entry.is_huge &&
+         env_.clock.Monotonic() - entry.statement.started() >= MemoryQueue::kPatience &&
          std::none_of(entries_.begin(), entries_.end(), will_free_memory);
 }
 
@@ -191,7 +192,7 @@ void Registry::OnTimeout(const EntryRef& entry) {
   } else if (entry->default_timeout && statement.WaitedForClient() > Duration()) {
     allowed =
         std::min(allowed + statement.WaitedForClient(), Duration::Milliseconds(kTimeoutMsMax));
-    left = entry->started + allowed - env_.clock.Monotonic();
+    left = entry->statement.started() + allowed - env_.clock.Monotonic();
   }
   if (left <= Duration()) return statement.TimeOut(static_cast<uint32_t>(allowed.milliseconds()));
   entry->timer = env_.scheduler.After(std::max(left, kSweepPeriod), "client.timeout",
@@ -266,7 +267,7 @@ void Registry::ApplyPriorities(env::Workers::Priorities chosen) {
 // An error's message may quote a parameter, so the line has only its reason.
 void Registry::LogIfSlow(Entry& entry) {
   if (!entry.is_query || options_.slow_statement == Duration()) return;
-  const Duration took = env_.clock.Monotonic() - entry.started;
+  const Duration took = env_.clock.Monotonic() - entry.statement.started();
   if (took < options_.slow_statement) return;
   ++totals_.slow_total;
   const v1::ErrorInfo outcome = entry.statement.outcome().value_or(v1::ErrorInfo());
@@ -293,7 +294,7 @@ void Registry::Sweep() {
   for (const auto& [number, entry] : entries_) running.push_back(entry);
   for (const EntryRef& entry : running) (void)entry->statement.Unread();
   Prioritize({});
-  memory_queue_.Sweep();
+  memory_waits_.Sweep();
   // Here a request may overtake one that is too large for now, and stopped ones leave.
   admitting_ = true;
   for (const EntryRef& entry : std::exchange(waiting_, {})) {
@@ -314,7 +315,7 @@ v1::StatementList Registry::Serve(const v1::StatementsRequest& request) {
   const int64_t now_unix_ms = env_.clock.WallUnixMilliseconds();
   for (const auto& [number, entry] : entries_) {
     if (!entry->is_query && !entry->is_begin) continue;
-    const int64_t elapsed_ms = (now - entry->started).milliseconds();
+    const int64_t elapsed_ms = (now - entry->statement.started()).milliseconds();
     v1::RunningStatement* const shown = list.add_statements();
     shown->set_id(IdOf(*entry));
     shown->set_text(entry->statement.text());
@@ -358,7 +359,7 @@ WorkStats Registry::Stats() {
   WorkStats stats = totals_;
   stats.running = entries_.size();
   stats.waiting_for_memory = waiting_.size();
-  stats.waiting_to_run_again = memory_queue_.size();
+  stats.waiting_to_run_again = memory_waits_.size();
   stats.deferred = priorities_.deferred.size();
   stats.memory_bytes = budget_.reserved();
   stats.memory_bytes_peak = std::max(stats.memory_bytes_peak, stats.memory_bytes);

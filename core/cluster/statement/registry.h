@@ -16,7 +16,7 @@
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/statement/host_loop.h"
 #include "core/cluster/statement/memory_budget.h"
-#include "core/cluster/statement/memory_queue.h"
+#include "core/cluster/statement/memory_waits.h"
 #include "core/cluster/statement/node_services.h"
 #include "core/cluster/statement/statement.h"
 #include "proto/peer.pb.h"
@@ -46,7 +46,7 @@ class Registry {
   // A request counts until its work has ended, even if its client has been answered.
   size_t running() const { return entries_.size(); }
   WorkStats Stats();
-  MemoryQueue& memory_queue() { return memory_queue_; }
+  MemoryWaits& memory_waits() { return memory_waits_; }
 
  private:
   struct Entry {
@@ -58,7 +58,6 @@ class Registry {
     bool is_begin = false;
     bool is_huge = false;  // its message may hold memory of the budget even while it waits
     bool admitted = false;
-    Instant started;
     env::TimerId timer = env::kNoTimer;
     uint32_t timeout_ms = 0;
     bool default_timeout = false;
@@ -96,7 +95,7 @@ class Registry {
   const Statement::Surroundings around_;
   std::map<uint64_t, EntryRef> entries_;  // by number
   std::deque<EntryRef> waiting_;
-  MemoryQueue memory_queue_;
+  MemoryWaits memory_waits_;
   const env::LoopRef<WorkerArbiter> arbiter_;
   // The preferred statements of all loops, and the deferred ones of this loop.
   env::Workers::Priorities priorities_;

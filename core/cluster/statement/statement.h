@@ -43,7 +43,8 @@ class Statement {
     std::string user = {};
     bool in_batches = false;  // the statement commits transactions of its own
     bool wants_progress = false;
-    uint64_t number = 0;    // rises with each request of the node
+    uint64_t number = 0;  // rises with each request of the node
+    Instant started = {};
     std::string text = {};  // shortened
     v1::MapValue metadata = {};
     size_t query_bytes = 0;  // of the encoded QueryRequest
@@ -91,6 +92,7 @@ class Statement {
   int64_t WallUnixMilliseconds() const { return env_.clock.WallUnixMilliseconds(); }
 
   uint64_t number() const { return client_.number; }
+  Instant started() const { return client_.started; }
   const std::string& text() const { return client_.text; }
   size_t query_bytes() const { return client_.query_bytes; }
   // That of its transaction. Only on the loop.

@@ -14,13 +14,13 @@ namespace graphdb::cluster::statement {
 
 class DrivingReads;
 class KnownNames;
-class MemoryQueue;
+class MemoryWaits;
 
 // The parts of the gateway that statements use. They outlive every request.
 struct Services {
   txn::TransactionManager& transactions;
   DrivingReads& driving_reads;
-  MemoryQueue& memory_queue;
+  MemoryWaits& memory_waits;
   KnownNames& known_names;
   env::CsvFiles* csv_files;  // may be null
 };
