@@ -60,10 +60,11 @@ class Database:
 
     def start(self) -> "Database":
         """Starts the nodes that are not running, and waits until all replicas are in place."""
-        self.launch(self.nodes)
-        self.wait("cluster", "status", "--wait-healthy")
-        if len(self.nodes) > 1:
-            self.wait("node", "list", "--wait")
+        with self.meter.spending("starts"):
+            self.launch(self.nodes)
+            self.wait("cluster", "status", "--wait-healthy")
+            if len(self.nodes) > 1:
+                self.wait("node", "list", "--wait")
         return self
 
     def cli(self, *words: object) -> str:

@@ -4,6 +4,7 @@ Everything runs on the main thread, which takes samples whenever it waits. The k
 process when that thread ends, so none outlives a campaign that is killed.
 """
 
+import collections
 import contextlib
 import ctypes
 import os
@@ -78,8 +79,24 @@ class Meter:
         self._disk_sample_due = 0.0
         self.watched: tuple[Path, str] | None = None  # a service whose disk is measured apart
         self.peak_watched_disk = 0
+        self.spent: collections.Counter[str] = collections.Counter()  # milliseconds, by purpose
+        self._purpose: str | None = None
 
-    def reset_peaks(self) -> None:
+    @contextlib.contextmanager
+    def spending(self, purpose: str) -> Iterator[None]:
+        """Counts the time of a block. A block within another one counts only for the outer."""
+        if self._purpose is not None:
+            yield
+            return
+        self._purpose, begin = purpose, time.monotonic()
+        try:
+            yield
+        finally:
+            self._purpose = None
+            self.spent[purpose] += round((time.monotonic() - begin) * 1e3)
+
+    def reset(self) -> None:
+        self.spent.clear()
         self.peak_memory, self.peak_disk, self.peak_watched_disk, self.watched = {}, 0, 0, None
         self._disk_sample_due = 0.0
         for process, _ in self._services.values():

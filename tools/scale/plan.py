@@ -56,6 +56,9 @@ STEPS = [
     Step("load", 3.0, "csv", "source", clears=f"key {_STANDARD} {_LIVE}", frees="csv"),
     Step("source-constraint", 2.0, "source", "key"),
     Step("source-index", 2.0, "source"),
+    Step("single-index", 2.2, "source key"),
+    Step("single-constraint", 2.8, "source key"),
+    Step("single-backup", 2.4, "source key"),
     Step("snapshot", 1.6, "source key", "snapshot", clears=_STANDARD),
     Step("verify", 1.6, "snapshot"),
     Step("reference-restore", 4.0, "snapshot"),
@@ -75,6 +78,16 @@ STEPS = [
     Step("check", 4.5, "cluster"),
 ]
 _MAKER = {step.makes: step for step in STEPS if step.makes}
+_SOURCE_STEPS = "generate load source-constraint source-index"
+_LIVE_STEPS = f"{_SOURCE_STEPS} backfill check-live cutover finalize"
+# Each run has a folder of its own, and begins with a new source.
+RUNS = {name: steps.split() for name, steps in {
+    "standard": f"{_SOURCE_STEPS} snapshot verify reference-restore restore start switch "
+                "check-standard",
+    "live": f"{_LIVE_STEPS} check",
+    "single": f"{_SOURCE_STEPS} single-index single-constraint single-backup",
+    "cluster": f"{_LIVE_STEPS} index constraint backup replace reports check",
+}.items()}
 
 
 def disk_estimate(nodes: int, steps: list[Step]) -> int:

@@ -11,8 +11,11 @@ from plan import MIB, Impossible
 
 Results = dict[str, dict[str, Any]]
 
-_GUIDE_P99_MS = {"reads": 20, "writes": 50}
-_LATENCY_STEPS = ("snapshot", "backfill", "index", "constraint", "backup")
+GUIDE_P99_MS = {"reads": 20, "writes": 50}
+_SINGLE_NODE_STEPS = ("single-index", "single-constraint", "single-backup", "snapshot", "backfill")
+_CLUSTER_STEPS = ("index", "constraint", "backup")
+_PURPOSES = {"timed": "Timed work", "starts": "Starting servers", "drops": "Dropping indexes",
+             "alone": "Clients alone", "idle": "Waiting for idle servers"}
 
 
 def peak_memory_mib(result: dict[str, Any]) -> float:
@@ -40,18 +43,31 @@ def _latency_cell(latency: dict[str, Any], key: str) -> str:
     return f"{latency[key]['p99_ms']:.1f} ({latency[key]['requests']:,})"
 
 
+def _print_time(results: Results) -> None:
+    """The columns add up to the elapsed time."""
+    rows = {}
+    for name, result in results.items():
+        spent = [result.get("spent_seconds", {}).get(purpose, 0) for purpose in _PURPOSES]
+        rows[name] = [*spent, result["elapsed_seconds"] - sum(spent), result["elapsed_seconds"]]
+    rows["All steps"] = [sum(column) for column in zip(*rows.values())]
+    print_markdown(["Elapsed time, s", *_PURPOSES.values(), "Checks and other commands", "Total"],
+                   [[name, *(f"{seconds:,.0f}" for seconds in row)] for name, row in rows.items()])
+
+
 def print_results(results: Results) -> None:
     print_markdown(
         ["Step", "Time, s", "CPU, s", "Busy afterwards, s", "Peak memory, MiB", "Peak disk, MiB"],
         [[name, f"{result['seconds']:,.1f}", f"{result['cpu_seconds']:,.1f}",
           f"{result['background_seconds']:,.0f}", f"{peak_memory_mib(result):,.0f}",
           f"{result['disk_mib']:,.0f}"] for name, result in results.items()])
-    keys = [(kind, when) for kind in _GUIDE_P99_MS for when in ("alone", "during")]
+    keys = [(kind, when) for kind in GUIDE_P99_MS for when in ("alone", "during")]
     print_markdown(
-        ["p99, ms (requests)", *(f"{kind.title()} {when}" for kind, when in keys)],
-        [[name, *(_latency_cell(result["latency"], f"{kind}_{when}") for kind, when in keys)]
+        ["p99, ms (requests)", *(f"{kind.title()} {when}" for kind, when in keys),
+         "The client's own delay"],
+        [[name, *(_latency_cell(result["latency"], f"{kind}_{when}") for kind, when in keys),
+          f"{result['latency'].get('client_delay_p99_ms', 0):.1f}"]
          for name, result in results.items() if "latency" in result]
-        + [["The guide's limit", *(str(_GUIDE_P99_MS[kind]) for kind, _ in keys)]])
+        + [["The guide's limit", *(str(GUIDE_P99_MS[kind]) for kind, _ in keys), ""]])
     for title, seconds in _pauses(results).items():
         print(f"{title}: {seconds:.3f} s")
     for command in ("cutover", "rollback") if "cutover" in results else ():
@@ -62,8 +78,8 @@ def print_results(results: Results) -> None:
               f"{joined['data_mib']:,.0f} MiB of data")
     for name, (cold, warm, again) in results.get("reports", {}).get("report_seconds", {}).items():
         print(f"The {name}: {cold:.2f} s at first, {warm:.2f} s next, {again:.2f} s after a kill")
-    elapsed = sum(result["elapsed_seconds"] for result in results.values())
-    print(f"All steps, with their preparation and checks: {elapsed / 60:.1f} min")
+    if results:
+        _print_time(results)
     for problem in problems_of(results):
         print(f"FAILED {problem}")
 
@@ -76,16 +92,19 @@ def _figures_of_one_size(results: Results) -> list[Figure]:
             figures.append(Figure(title, results[step]["seconds"] / results[unit]["seconds"],
                                   *limits))
 
-    if "reference-restore" in results:
-        add("Backfill against `restore` of the reference", "backfill", "reference-restore", (4, 2))
-    else:
-        add("Backfill against `restore` of the same programs", "backfill", "restore", (4, 2))
+    add("`restore` against that of the reference", "restore", "reference-restore", (1, 0.7))
     add("`CREATE CONSTRAINT` against `CREATE INDEX`", "constraint", "index", (2.5, 1.5))
-    for step in _LATENCY_STEPS:
+    for step in (*_SINGLE_NODE_STEPS, *_CLUSTER_STEPS):
         latency = results.get(step, {}).get("latency", {})
-        figures += [Figure(f"p99 of {kind} during {step}, against alone",
-                           latency[f"{kind}_during"]["p99_ms"] / latency[f"{kind}_alone"]["p99_ms"],
-                           3, 1.5) for kind in _GUIDE_P99_MS if f"{kind}_during" in latency]
+        for kind, limit in GUIDE_P99_MS.items():
+            if f"{kind}_during" not in latency:
+                continue
+            title, during = f"p99 of {kind} during {step}", latency[f"{kind}_during"]["p99_ms"]
+            if step in _SINGLE_NODE_STEPS or during <= limit:
+                figures.append(Figure(f"{title}, ms", during, limit, limit / 2))
+            else:
+                figures.append(Figure(f"{title}, against alone",
+                                      during / latency[f"{kind}_alone"]["p99_ms"], 3, 1.5))
     if joined := results.get("replace"):
         figures.append(Figure("Peak disk of the joining node against its data",
                               joined["joining_peak_mib"] / joined["data_mib"], 1.5, 1.2))
@@ -109,7 +128,7 @@ def _figures_of_growth(small: Results, large: Results, growth: float) -> list[Fi
     return figures
 
 
-def _read(file: Path) -> tuple[int, Results]:
+def read_results(file: Path) -> tuple[int, Results]:
     try:
         content = json.loads(file.read_text())
         return content["nodes"], content["steps"]
@@ -119,7 +138,7 @@ def _read(file: Path) -> tuple[int, Results]:
 
 def compare(small_file: Path, large_file: Path) -> bool:
     """Returns whether every requirement is met."""
-    (small_nodes, small), (large_nodes, large) = _read(small_file), _read(large_file)
+    (small_nodes, small), (large_nodes, large) = read_results(small_file), read_results(large_file)
     if large_nodes <= small_nodes:
         raise Impossible(f"{large_file} must have more nodes than {small_file}")
     print(f"{large_nodes:,} nodes against {small_nodes:,}:\n")

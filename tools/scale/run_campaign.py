@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes a generated graph through both migrations and the routine work on a cluster.
+"""Takes a generated graph through a migration, or through the routine work on a database.
 
 Run the same command again to continue after an interruption or a failure.
 Exit status: 0 if every check passes, 1 if one fails, 2 for wrong arguments or too little space.
@@ -19,7 +19,8 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from database import WAIT_SECONDS_MAX  # noqa: E402
 from meter import Meter, disk_bytes  # noqa: E402
-from plan import GIB, OWNERS, STEPS, Impossible, Progress, Step, disk_estimate  # noqa: E402
+from plan import GIB, OWNERS, RUNS, STEPS, Impossible, Progress, Step, disk_estimate  # noqa: E402
+from plot import plot  # noqa: E402
 from prod.testing.launcher.nodes import Failure  # noqa: E402
 from report import compare, peak_memory_mib, print_results, problems_of  # noqa: E402
 from steps import ACTIONS  # noqa: E402
@@ -74,7 +75,9 @@ def run_steps(options: argparse.Namespace, meter: Meter, progress: Progress) -> 
     def release(name: str) -> None:
         meter.stop_all(f"{name}/", signal.SIGKILL)
 
-    skipped = set() if options.reference else {"reference-restore"}
+    skipped = {step.name for step in STEPS} - set(RUNS[options.run])
+    if not options.reference:
+        skipped.add("reference-restore")
     steps = progress.only(options.only) if options.only else progress.remaining(skipped)
     if steps:
         check_space(options, meter.folder, steps)
@@ -98,7 +101,7 @@ def serve(options: argparse.Namespace, meter: Meter, progress: Progress) -> None
 
 
 def campaign(options: argparse.Namespace) -> bool:
-    with exclusive(options.work.resolve() / str(options.nodes)) as meter:
+    with exclusive(options.work.resolve() / f"{options.run}-{options.nodes}") as meter:
         if options.restart:
             (meter.folder / "results.json").unlink(missing_ok=True)
             for name in OWNERS:
@@ -115,8 +118,11 @@ def parse_options() -> argparse.Namespace:
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("nodes", type=int, nargs="?", metavar="NODES")
+    add("--run", choices=RUNS, default="cluster",
+        help="the standard or the live migration; or builds and a backup under load, on a single "
+             "node or on the cluster that a live migration has filled (default: %(default)s)")
     add("--work", type=Path, default=Path("/var/tmp/graphdb-scale"), metavar="DIR",
-        help="the campaign uses the folder DIR/NODES (default: %(default)s)")
+        help="the campaign uses the folder DIR/RUN-NODES (default: %(default)s)")
     add("--programs", type=Path, metavar="DIR", help=f"has {', '.join(PROGRAMS)}")
     add("--reference", type=Path, metavar="PROGRAM",
         help="the graphdb of another release, whose restore is the unit of the backfill")
@@ -131,8 +137,10 @@ def parse_options() -> argparse.Namespace:
     mode("--serve", action="store_true", help="starts the final cluster, until interrupted")
     mode("--compare", nargs=2, type=Path, metavar=("SMALL.json", "LARGE.json"),
          help="prints the ratios between two results, and their limits")
+    mode("--plot", nargs=2, type=Path, metavar=("RESULTS.json", "PICTURE.svg"),
+         help="draws the latency of the clients during each step")
     options = parser.parse_args()
-    if options.compare:
+    if options.compare or options.plot:
         return options
     if options.nodes is None or not 1 <= options.nodes <= NODES_MAX:
         parser.error(f"expected NODES, from 1 to {NODES_MAX}")
@@ -154,6 +162,9 @@ def main() -> int:
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
     try:
+        if options.plot:
+            plot(*options.plot)
+            return 0
         passed = compare(*options.compare) if options.compare else campaign(options)
     except Impossible as error:
         print(f"scale: {error}", file=sys.stderr)
@@ -163,7 +174,8 @@ def main() -> int:
     except (Failure, OSError) as error:
         print(f"FAILED: {error}")
         passed = False
-    note = "compare" if options.compare else "serve" if options.serve else f"nodes:{options.nodes}"
+    note = ("compare" if options.compare else "serve" if options.serve
+            else f"{options.run};nodes:{options.nodes}")
     print(f"campaign: result={'clean' if passed else 'failed'} "
           f"seeds={options.seed}..{options.seed} note={note}{';only' if options.only else ''}")
     return 0 if passed else 1

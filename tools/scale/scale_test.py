@@ -10,9 +10,10 @@ import unittest.mock
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-from clients import OK, UNKNOWN, Request, overlapping, p99_ms, read_log, violations  # noqa: E402
+from clients import (OK, UNKNOWN, Request, overlapping, p99_ms, read_log, timeline,  # noqa: E402
+                     violations)
 from graph import KNOWS_FILE, PEOPLE_FILE, Graph  # noqa: E402
-from plan import OWNERS, STEPS, Impossible, Progress, disk_estimate  # noqa: E402
+from plan import OWNERS, RUNS, STEPS, Impossible, Progress, disk_estimate  # noqa: E402
 
 NAMES = [step.name for step in STEPS]
 
@@ -118,6 +119,12 @@ class ProgressTest(FolderTest):
             self.sitting(folder, only=["backfill"])
         self.assertTrue((folder / "cluster").exists())
 
+    def test_each_run_makes_what_it_needs_and_together_they_have_every_step(self):
+        for names in RUNS.values():
+            steps = Progress(self.folder(), 10, 1).remaining(set(NAMES) - set(names))
+            self.assertEqual([step.name for step in steps], names)
+        self.assertEqual(set().union(*RUNS.values()), set(NAMES))
+
     def test_the_progress_of_another_graph_is_refused(self):
         folder = self.folder()
         self.sitting(folder, killed_in="load")
@@ -148,6 +155,13 @@ class ClientsTest(FolderTest):
         self.assertEqual([write.serial for write in writes], [2, 3])
         self.assertEqual(p99_ms(writes), 3250)
         self.assertEqual(p99_ms(overlapping(requests, 10, 12.5, writes=False)), 500)
+
+    def test_the_timeline_has_the_slowest_read_and_write_of_each_period(self):
+        requests = [Request(serial, begin, seconds, late, OK) for serial, begin, seconds, late in (
+            (0, 9, 9, 0), (0, 10, 0.5, 0), (0, 11, 0.25, 0.5), (1, 11, 2, 0), (0, 12, 1, 0),
+            (0, 14, 1, 0), (2, 15, 3, 0))]
+        self.assertEqual(timeline(requests, 10, 16, zero=12, points=3),
+                         [(-2, 750, 2000), (2, 1000, 3000)])
 
 
 if __name__ == "__main__":

@@ -66,8 +66,9 @@ def _build(trial: Trial, database: Database, kind: str, name: str, definition: s
 
 
 def _drop(trial: Trial, database: Database, kind: str, name: str) -> None:
-    database.wait("exec", f"DROP {kind} {name} IF EXISTS")
-    trial.settle()
+    with trial.meter.spending("drops"):
+        database.wait("exec", f"DROP {kind} {name} IF EXISTS")
+        trial.settle()
 
 
 def generate(trial: Trial) -> None:
@@ -155,7 +156,8 @@ def switch(trial: Trial) -> None:
         with trial.timed():
             base = _delta(source, cluster.folder / "delta-2.json", cluster.folder / "delta-1.json")
             cluster.cli("import", "--format=jsonl", base)
-        trial.meter.sleep(trial.options.alone_seconds)
+        with trial.meter.spending("alone"):
+            trial.meter.sleep(trial.options.alone_seconds)
         with trial.timed():
             begin = time.monotonic()
             source.cli("readonly", "enable")
@@ -237,40 +239,56 @@ def finalize(trial: Trial) -> None:
         cluster.wait_for_keys()
 
 
-def _build_under_load(trial: Trial, kind: str, name: str, definition: str) -> None:
+def _build_under_load(trial: Trial, database: Database, kind: str) -> None:
     """Both builds cover the same property, so that their times can be compared."""
-    cluster = trial.database("cluster").start()
-    _drop(trial, cluster, "CONSTRAINT", "unique_code")
-    _drop(trial, cluster, "INDEX", "person_code")
-    with trial.load(cluster.bolt):
-        _build(trial, cluster, kind, name, definition)
+    builds = {"CONSTRAINT": ("unique_code", "REQUIRE p.code IS UNIQUE"),
+              "INDEX": ("person_code", "ON (p.code)")}
+    for earlier, (name, _) in builds.items():
+        _drop(trial, database, earlier, name)
+    with trial.load(database.bolt):
+        _build(trial, database, kind, *builds[kind])
     trial.record_latency()
     number, code, _, _ = trial.graph.person(trial.graph.nodes // 2)
     expect_equal(f"the person with the code {code}",
-                 cluster.rows(f"MATCH (p:Person {{code: '{code}'}}) RETURN p.id"), [[number]])
+                 database.rows(f"MATCH (p:Person {{code: '{code}'}}) RETURN p.id"), [[number]])
+
+
+def _back_up_under_load(trial: Trial, database: Database) -> None:
+    """The first full snapshot of a continuous backup. The target is deleted afterwards."""
+    database.wait("backup", "stop")
+    # A killed attempt has left its backup running, which may have written to the folder again.
+    target = trial.folder("scratch") / f"backup-{time.time_ns()}"
+    with trial.load(database.bolt), trial.timed():
+        database.cli("backup", "start", "--to", f"file:{target}")
+        database.wait("backup", "status", "--wait-current")
+    trial.record_latency()
+    trial.result["file_mib"] = disk_bytes(target, []) / MIB
+    database.wait("backup", "verify")
+    database.wait("backup", "stop")
+
+
+def single_index(trial: Trial) -> None:
+    _build_under_load(trial, _writable_source(trial), "INDEX")
+
+
+def single_constraint(trial: Trial) -> None:
+    _build_under_load(trial, _writable_source(trial), "CONSTRAINT")
+
+
+def single_backup(trial: Trial) -> None:
+    _back_up_under_load(trial, _writable_source(trial))
 
 
 def index(trial: Trial) -> None:
-    _build_under_load(trial, "INDEX", "person_code", "ON (p.code)")
+    _build_under_load(trial, trial.database("cluster").start(), "INDEX")
 
 
 def constraint(trial: Trial) -> None:
-    _build_under_load(trial, "CONSTRAINT", "unique_code", "REQUIRE p.code IS UNIQUE")
+    _build_under_load(trial, trial.database("cluster").start(), "CONSTRAINT")
 
 
 def backup(trial: Trial) -> None:
-    """The first full snapshot of a continuous backup. The target is deleted afterwards."""
-    cluster = trial.database("cluster").start()
-    cluster.wait("backup", "stop")
-    # A killed attempt has left its backup running, which may have written to the folder again.
-    target = trial.folder("scratch") / f"backup-{time.time_ns()}"
-    with trial.load(cluster.bolt), trial.timed():
-        cluster.cli("backup", "start", "--to", f"file:{target}")
-        cluster.wait("backup", "status", "--wait-current")
-    trial.record_latency()
-    trial.result["file_mib"] = disk_bytes(target, []) / MIB
-    cluster.wait("backup", "verify")
-    cluster.wait("backup", "stop")
+    _back_up_under_load(trial, trial.database("cluster").start())
 
 
 def replace(trial: Trial) -> None:
@@ -321,6 +339,7 @@ def check(trial: Trial) -> None:
 
 ACTIONS: dict[str, Callable[[Trial], None]] = {
     action.__name__.replace("_", "-"): action for action in (
-        generate, load, source_constraint, source_index, snapshot, verify, reference_restore,
-        restore, start, switch, check_standard, backfill, check_live, cutover, finalize, index,
-        constraint, backup, replace, reports, check)}
+        generate, load, source_constraint, source_index, single_index, single_constraint,
+        single_backup, snapshot, verify, reference_restore, restore, start, switch, check_standard,
+        backfill, check_live, cutover, finalize, index, constraint, backup, replace, reports,
+        check)}

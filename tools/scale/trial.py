@@ -19,6 +19,7 @@ HERE = Path(__file__).resolve().parent
 _SETTLE_SECONDS_MIN = 30  # the limit of a wait for idle servers, on a small graph
 _SETTLE_SECONDS_PER_NODE = 20e-6
 _WARM_UP_SECONDS = 1
+_TIMELINE_POINTS = 200
 
 Interval = tuple[float, float]
 
@@ -33,7 +34,7 @@ class Trial:
         self.requests: list[clients.Request] = []  # of the last `load`, once it has ended
         self._intervals: dict[str, Interval] = {}
         self._begin = time.monotonic()
-        meter.reset_peaks()
+        meter.reset()
 
     def folder(self, name: str) -> Path:
         folder = self.meter.folder / name
@@ -44,14 +45,16 @@ class Trial:
         return Database(self.meter, self.programs, name, 1 if name == "source" else 3)
 
     def settle(self) -> float:
-        return self.meter.wait_until_idle(
-            _SETTLE_SECONDS_MIN + _SETTLE_SECONDS_PER_NODE * self.graph.nodes)
+        with self.meter.spending("idle"):
+            return self.meter.wait_until_idle(
+                _SETTLE_SECONDS_MIN + _SETTLE_SECONDS_PER_NODE * self.graph.nodes)
 
     @contextlib.contextmanager
     def timed(self) -> Iterator[None]:
         """The work that the step is about, as opposed to its preparation and its checks."""
         begin, cpu_before = time.monotonic(), self.meter.cpu_seconds()
-        yield
+        with self.meter.spending("timed"):
+            yield
         self._intervals["during"] = begin, time.monotonic()
         self.result["seconds"] += time.monotonic() - begin
         self.result["cpu_seconds"] += self.meter.cpu_seconds() - cpu_before
@@ -86,9 +89,10 @@ class Trial:
         process = self.meter.start("clients", errors, sys.executable, HERE / "clients.py",
                                    self.graph.nodes, self.graph.seed, log,
                                    number * clients.SERIALS_PER_RUN, *addresses)
-        self.meter.sleep(_WARM_UP_SECONDS)
-        begin = time.monotonic()
-        self.meter.sleep(self.options.alone_seconds)
+        with self.meter.spending("alone"):
+            self.meter.sleep(_WARM_UP_SECONDS)
+            begin = time.monotonic()
+            self.meter.sleep(self.options.alone_seconds)
         self._intervals["alone"] = begin, time.monotonic()
         yield
         self.meter.stop("clients", how=None)
@@ -110,6 +114,12 @@ class Trial:
                 if found := clients.overlapping(self.requests, begin, end, kind == "writes"):
                     latency[f"{kind}_{name}"] = {"p99_ms": clients.p99_ms(found),
                                                  "requests": len(found)}
+        begin, end = self._intervals["during"]
+        self.result["timeline"] = {"seconds": end - begin, "points": clients.timeline(
+            self.requests, self._intervals["alone"][0], end, begin, _TIMELINE_POINTS)}
+        delays = sorted(each.late_seconds for each in self.requests if begin <= each.begin <= end)
+        if delays:
+            latency["client_delay_p99_ms"] = delays[len(delays) * 99 // 100] * 1e3
 
     def conclude(self) -> dict[str, Any]:
         self.meter.sample()
@@ -119,4 +129,5 @@ class Trial:
             for name, peak in memory.items() if peak > NODE_MEMORY_BYTES]
         return {**self.result, "memory_mib": {name: peak / MIB for name, peak in memory.items()},
                 "disk_mib": self.meter.peak_disk / MIB,
+                "spent_seconds": {name: ms / 1e3 for name, ms in self.meter.spent.items()},
                 "elapsed_seconds": time.monotonic() - self._begin}
