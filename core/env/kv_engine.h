@@ -140,6 +140,9 @@ class KvEngine : public KvReader {
   virtual void SetDurableListener(DurableListener listener) = 0;
   // Changes at any time and without an event, so the caller polls.
   virtual bool Stalled() const { return false; }
+  // Compactions and verifications with a rate may use this share of one processor, unless that
+  // would stall the engine. 0 means no limit, as at the start.
+  virtual void LimitBackgroundWork(uint32_t percent) {}
   // Null if the engine can only Write.
   virtual std::unique_ptr<SortedLoad> NewLoad() { return nullptr; }
   // Adds the entries of a load of this engine as a batch would, by the time of `done`. A crash may

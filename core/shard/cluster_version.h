@@ -77,7 +77,8 @@ struct Features {
   bool import_ids = version >= 11;      // the allocator skips the ids of CSV imports
   // Writes that change nothing store no version (rule T12), and the journal validates edges.
   bool bulk_writes = version >= 11;
-  bool forwarded_writes = version >= 11;  // a write of one node runs at its leader (rule T14)
+  bool forwarded_writes = version >= 11;   // a write of one node runs at its leader (rule T14)
+  bool background_budget = version >= 11;  // a program paces the digest itself (rule W6)
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

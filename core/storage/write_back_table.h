@@ -64,6 +64,7 @@ class WriteBackTable final : public env::KvEngine {
     engine_.SetDurableListener(std::move(listener));
   }
   bool Stalled() const override { return engine_.Stalled(); }
+  void LimitBackgroundWork(uint32_t percent) override { engine_.LimitBackgroundWork(percent); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
     return engine_.NewSorter(memory_bytes);

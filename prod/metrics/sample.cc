@@ -86,6 +86,12 @@ void AddWork(const Sample& sample, Families* out) {
   out->Counter("graphdb_writes_forwarded_total",
                "Writes of this node's clients that the leader of their shard has run",
                static_cast<double>(sample.writes_forwarded));
+  out->Gauge("graphdb_background_share",
+             "Processors that background jobs may use beside clients; 0 if there is no limit",
+             static_cast<double>(sample.background_percent) / 100);
+  out->Counter("graphdb_background_wait_seconds_total",
+               "Time for which background jobs have waited for their share",
+               static_cast<double>(sample.background_waited_ns) / 1e9);
   out->Counter("graphdb_slow_statements_total",
                "Statements that took at least query.slow_threshold",
                static_cast<double>(sample.slow_statements));

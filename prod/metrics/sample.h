@@ -42,6 +42,8 @@ struct Sample {
   uint64_t memory_refusals = 0;
   uint64_t statements_stopped = 0;
   uint64_t writes_forwarded = 0;
+  uint64_t background_percent = 0;
+  uint64_t background_waited_ns = 0;
   uint64_t slow_statements = 0;
   uint64_t conflicts = 0;
   uint64_t reservations = 0;

@@ -51,12 +51,16 @@ std::vector<std::string> TablesThatDoNotOpen(const rocksdb::Options& options,
   return paths;
 }
 
-FileVerifier::FileVerifier(rocksdb::DB& db)
-    : db_(db), env_(db.GetEnv(), [this](rocksdb::IOStatus status, size_t bytes) {
-        if (!Pace(bytes)) status = rocksdb::IOStatus::IOError("the verification was cancelled");
-        ReadWatch::Note(status);
-        return status;
-      }) {}
+FileVerifier::FileVerifier(rocksdb::DB& db, std::function<void()> after_read)
+    : db_(db),
+      env_(db.GetEnv(),
+           [this, after_read = std::move(after_read)](rocksdb::IOStatus status, size_t bytes) {
+             after_read();
+             if (!Pace(bytes))
+               status = rocksdb::IOStatus::IOError("the verification was cancelled");
+             ReadWatch::Note(status);
+             return status;
+           }) {}
 
 absl::Status FileVerifier::Run(const env::KvVerification& what) {
   bytes_per_second_ = what.bytes_per_second;

@@ -15,6 +15,7 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <vector>
@@ -32,7 +33,8 @@ std::vector<std::string> TablesThatDoNotOpen(const rocksdb::Options& options,
 
 class FileVerifier {
  public:
-  explicit FileVerifier(rocksdb::DB& db);
+  // `after_read` may sleep.
+  explicit FileVerifier(rocksdb::DB& db, std::function<void()> after_read = [] {});
 
   // Returns what KvEngine::Verify reports, or kCancelled.
   absl::Status Run(const env::KvVerification& what);

@@ -28,6 +28,7 @@
 #include "prod/env/job_thread.h"
 #include "prod/env/thread_priority.h"
 #include "prod/rocks/btree_memtable.h"
+#include "prod/rocks/compaction_pacer.h"
 #include "prod/rocks/file_sorter.h"
 #include "prod/rocks/file_verifier.h"
 #include "prod/rocks/idle_compaction.h"
@@ -372,6 +373,7 @@ struct RocksKv::Impl {
   ManifestGuard manifest;
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
+  std::shared_ptr<CompactionPacer> pacer = std::make_shared<CompactionPacer>();
   std::unique_ptr<rocksdb::DB> db;
   IteratorPool::OpenCursors cursors;
   std::optional<IteratorPool> iterators;
@@ -404,6 +406,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   rocks.listeners.push_back(
       std::make_shared<FlushListener>(options.post, impl->tokens, &impl->manifest));
   rocks.listeners.push_back(std::make_shared<CompactionPriority>());
+  rocks.rate_limiter = impl->pacer;
+  rocks.listeners.push_back(impl->pacer);
   if (options.reports_stalls) {
     StallWatch::LiftLimits(&rocks);
     impl->stalls = std::make_shared<StallWatch>();
@@ -425,7 +429,8 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   impl->db.reset(db);
   impl->manifest.Record(*db);
   impl->urgent.verifier.emplace(*db);
-  impl->throttled.verifier.emplace(*db);
+  impl->throttled.verifier.emplace(*db, [&pacer = *impl->pacer] { pacer.ChargeAndSleep(); });
+  impl->pacer->Measure(*db);
   RemoveLoads(env, options.folder);
   if (options.reclaims_ranges) impl->reclaims.emplace();
   impl->iterators.emplace(*db, impl->cursors, nullptr);
@@ -445,6 +450,7 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 RocksKv::~RocksKv() {
   impl_->tokens->alive = false;
+  impl_->pacer->SetShare(0);
   impl_->urgent.verifier->Cancel();
   impl_->throttled.verifier->Cancel();
   if (impl_->reclaims.has_value()) impl_->db->DisableManualCompaction();
@@ -545,6 +551,8 @@ void RocksKv::RequestFlush(Done done) {
 bool RocksKv::Stalled() const {
   return impl_->stalls != nullptr && impl_->stalls->Stalled(*impl_->db);
 }
+
+void RocksKv::LimitBackgroundWork(uint32_t percent) { impl_->pacer->SetShare(percent); }
 
 void RocksKv::SetDurableListener(DurableListener listener) {
   impl_->tokens->listener = std::move(listener);

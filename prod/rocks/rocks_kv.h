@@ -67,6 +67,7 @@ class RocksKv : public env::KvEngine {
   void RequestFlush(Done done) override;
   void SetDurableListener(DurableListener listener) override;
   bool Stalled() const override;
+  void LimitBackgroundWork(uint32_t percent) override;
   std::unique_ptr<env::SortedLoad> NewLoad() override;
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;

@@ -24,7 +24,8 @@ uint64_t IntProperty(rocksdb::DB& db, const std::string& name) {
   return value;
 }
 
-// The largest number of files in level 0 that cover one key.
+}  // namespace
+
 uint64_t Level0Depth(rocksdb::DB& db) {
   rocksdb::ColumnFamilyMetaData family;
   db.GetColumnFamilyMetaData(&family);
@@ -42,8 +43,6 @@ uint64_t Level0Depth(rocksdb::DB& db) {
   }
   return depth;
 }
-
-}  // namespace
 
 void StallWatch::LiftLimits(rocksdb::Options* options) {
   constexpr int kOutOfReach = 1 << 20;

@@ -15,6 +15,9 @@ namespace graphdb::prod {
 
 inline constexpr int kWriteBuffersMax = 4;
 
+// The largest number of files in level 0 that cover one key.
+uint64_t Level0Depth(rocksdb::DB& db);
+
 class StallWatch : public rocksdb::EventListener {
  public:
   // Moves RocksDB's limits so far out that a caller who watches Stalled never meets them.

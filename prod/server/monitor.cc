@@ -56,6 +56,8 @@ void AddWork(const cluster::WorkStats& work, Sample* sample) {
   sample->memory_refusals = work.memory_refusals_total;
   sample->statements_stopped = work.stopped_total;
   sample->writes_forwarded = work.forwarded_total;
+  sample->background_percent = work.background_percent;
+  sample->background_waited_ns = work.background_waited_ns_total;
   sample->slow_statements = work.slow_total;
   sample->conflicts = work.conflicts_total;
   sample->reservations = work.reservations_total;

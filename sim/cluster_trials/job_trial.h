@@ -70,8 +70,9 @@ class JobTrial : public ClusterTrial,
   v1::AdminResponse answer_;
   Duration took_;
   cluster::Router router_{node_.options, node_.ports, node_.link, *this};
-  const cluster::control::Context context_{node_.options, node_.ports, node_.identity, router_,
-                                           *this};
+  cluster::BackgroundBudget background_{node_.ports};
+  const cluster::control::Context context_{node_.options, node_.ports, node_.identity,
+                                           router_,       *this,       background_};
 
  private:
   using Respond = absl::AnyInvocable<void(cluster::RpcResponse)>;

@@ -9,6 +9,7 @@ namespace graphdb::sim {
 namespace {
 
 constexpr const char* kSites[] = {
+    "background.loop_seems_late",
     "client.reads_slowly",
     "client.seems_gone",
     "cluster.backup_answer_lost",

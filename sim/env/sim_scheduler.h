@@ -24,7 +24,8 @@ class SimScheduler final : public env::Scheduler {
     const uint64_t late_ns = loop_.Draw(life_.actor) % kTimerLateNsMax;
     const Duration late = Duration::Nanoseconds(static_cast<int64_t>(late_ns));
     return env::TimerId(
-        loop_.After(clock_.ToWorld(delay) + late, life_, kind, std::move(callback)).value());
+        loop_.After(clock_.ToWorld(delay) + late + lateness_, life_, kind, std::move(callback))
+            .value());
   }
   void Cancel(env::TimerId timer) override { loop_.Cancel(EventId(timer.value())); }
   void Post(const char* kind, Callback callback) override {
@@ -36,6 +37,8 @@ class SimScheduler final : public env::Scheduler {
   void Complete(Duration delay, const char* kind, uint64_t payload, Callback callback) {
     loop_.After(delay, life_, kind, std::move(callback), payload);
   }
+  // Delays the timers that are set from now on, as an overloaded machine does.
+  void SetLateness(Duration lateness) { lateness_ = lateness; }
   EventLoop& loop() { return loop_; }
   Life life() const { return life_; }
 
@@ -45,6 +48,7 @@ class SimScheduler final : public env::Scheduler {
   EventLoop& loop_;
   const SimClock& clock_;
   const Life life_;
+  Duration lateness_;
 };
 
 }  // namespace graphdb::sim

@@ -21,6 +21,7 @@ constexpr int kSlicesAfterStopMax = 16;  // a job that needs more is abandoned
 struct SimWorkers::Running {
   Lane lane = Lane::kRead;
   Owner owner = 0;
+  const char* kind = "";
   Job work;
   Job done;
   std::unique_ptr<Fiber> fiber;                       // while a statement's work is under way
@@ -47,6 +48,7 @@ void SimWorkers::Submit(Lane lane, Owner owner, const char* kind, Job work, Job 
   auto job = std::make_shared<Running>();
   job->lane = lane;
   job->owner = owner;
+  job->kind = kind;
   job->work = std::move(work);
   job->done = std::move(done);
   scheduler_.Complete(DrawDelay(), kind, 0, [this, job = std::move(job)]() mutable {
@@ -69,7 +71,9 @@ SimWorkers::RunningRef SimWorkers::TakeNext() {
 void SimWorkers::Dispatch() {
   while (occupied_ < threads() && !waiting_.empty()) {
     const RunningRef job = TakeNext();
-    blocked_for_ = Duration();
+    const bool is_slow = job->lane == Lane::kBackground && background_job_time_ > Duration();
+    blocked_for_ = is_slow ? background_job_time_ : Duration();
+    if (is_slow) ++slow_jobs_[job->kind];
     if (!Advance(job)) {
       ++occupied_;
       shares_.Charge(shares_.Of(job->owner), kSlice);
@@ -77,7 +81,7 @@ void SimWorkers::Dispatch() {
     } else if (blocked_for_ == Duration()) {
       scheduler_.Complete(DrawDelay(), "worker.done", 0, [job] { job->done(); });
     } else {
-      GRAPHDB_COVER("sim_disk.worker_blocked");
+      if (!is_slow) GRAPHDB_COVER("sim_disk.worker_blocked");
       ++occupied_;
       scheduler_.Complete(blocked_for_, "worker.done", 0, [this, job] {
         --occupied_;
@@ -86,6 +90,11 @@ void SimWorkers::Dispatch() {
       });
     }
   }
+}
+
+uint64_t SimWorkers::SlowJobs(absl::string_view kind) const {
+  const auto found = slow_jobs_.find(kind);
+  return found == slow_jobs_.end() ? 0 : found->second;
 }
 
 void SimWorkers::Block(Duration until, Duration latency) {

@@ -10,10 +10,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "core/env/random.h"
 #include "core/env/worker_shares.h"
 #include "core/env/workers.h"
@@ -44,6 +46,10 @@ class SimWorkers final : public env::Workers {
   // Lets the paused jobs unwind, so that they free their memory. Call it when the node has ended,
   // before its program is destroyed.
   void Stop();
+  // Each job of Lane::kBackground from now on keeps its thread for this long.
+  void SlowDownBackground(Duration each) { background_job_time_ = each; }
+  // How many jobs of that kind have been slowed down.
+  uint64_t SlowJobs(absl::string_view kind) const;
   // The jobs that have taken virtual time and have not ended.
   size_t long_jobs() const { return long_jobs_.size(); }
 
@@ -66,7 +72,9 @@ class SimWorkers final : public env::Workers {
   std::deque<RunningRef> waiting_;  // for a thread
   env::WorkerShares shares_;
   size_t occupied_ = 0;
-  Duration blocked_for_;  // the running job
+  Duration background_job_time_;
+  std::map<absl::string_view, uint64_t> slow_jobs_;  // by kind
+  Duration blocked_for_;                             // the running job
   std::vector<RunningRef> long_jobs_;
   bool stopped_ = false;
   Running* on_fiber_ = nullptr;

@@ -14,6 +14,7 @@ constexpr std::pair<absl::string_view, absl::string_view> kRules[] = {
     {"admission", "only a node with an admitted data folder acts as a member"},
     {"answers", "a running gateway answers within the request's timeout"},
     {"audit", "the audit log is complete and describes the migration's state"},
+    {"background", "background jobs leave time to the clients of a late node, and still advance"},
     {"backup", "every promised moment restores to its graph, schema and users"},
     {"bank", "the total of the accounts is constant, and no balance is negative"},
     {"bolt", "a Bolt session gives the answers that its state allows"},

@@ -135,8 +135,8 @@ RunOptions WithoutIgnoredOptions(RunOptions options) {
 }
 
 bool RunsDuringMigration(Drill drill) {
-  constexpr Drill kLater[] = {Drill::kUsers, Drill::kBackup, Drill::kAbandon, Drill::kRecover,
-                              Drill::kScrub};
+  constexpr Drill kLater[] = {Drill::kUsers,   Drill::kBackup, Drill::kAbandon,
+                              Drill::kRecover, Drill::kScrub,  Drill::kBackground};
   return !absl::c_linear_search(kLater, drill);
 }
 

@@ -29,7 +29,7 @@ constexpr const char* kDrills[] = {
     "statements", "backup",     "zones",          "upgrade",    "abandon",    "health",
     "scrub",      "slow-disk",  "stalled-engine", "lossy-node", "lossy-link", "freezes",
     "gray",       "clock-jump", "clock-repeat",   "node-copy",  "moved-copy", "twin-copy",
-    "exec",       "outage",     "busy",           "lost-beats", "only-beats"};
+    "exec",       "outage",     "busy",           "lost-beats", "only-beats", "background"};
 constexpr uint64_t kDrillCount = std::size(kDrills);
 constexpr const char* kMistakes[] = {"none", "peers", "shards", "bootstrap"};
 constexpr uint64_t kMistakeCount = std::size(kMistakes);

@@ -176,7 +176,8 @@ enum class Drill : uint8_t {
   kOutage,
   kBusy,
   kLostBeats,
-  kOnlyBeats
+  kOnlyBeats,
+  kBackground
 };
 
 // An operator's, in the config of one node: the last but for the founder. It is mended when the

@@ -26,6 +26,7 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"backup-manifests-ahead", 1, 2},
     {"run-piece-bytes", 64, 1024},
     {"run-bytes", 256, 8192},
+    {"snapshot-page-entries", 1, 16},
     {"backfill-page-keys", 4, 16},
     {"backfill-run-throttle", 1, 200},
     {"live-apply-bytes", 256, 2048},

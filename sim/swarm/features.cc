@@ -165,6 +165,11 @@ void DrawStatementsDrill(Random& rng, RunOptions* options) {
   if (rng.Chance(1, 4)) DrawShortRetention(rng, options);
 }
 
+void DrawBackgroundDrill(Random& rng, RunOptions* options) {
+  options->drill = Drill::kBackground;
+  options->knobs.thresholds["snapshot-page-entries"] = static_cast<uint32_t>(rng.Between(1, 2));
+}
+
 void DrawBackupDrill(Random& rng, RunOptions* options) {
   options->drill = Drill::kBackup;
   if (rng.Chance(1, 3)) options->knobs.thresholds["backup-part-elements"] = 4;
@@ -334,6 +339,7 @@ constexpr Feature kFeatures[] = {
          Procedure("drill-exec", 10, 78, 5'000, "drill.exec_", &SetDrill<Drill::kExec>)),
     With(0, kLowLimits, Procedure("drill-outage", 26, 148, 20'000, "drill.outage_", &DrawOutage)),
     Procedure("drill-busy", 14, 109, 7'000, "drill.busy_", &SetDrill<Drill::kBusy>),
+    Procedure("drill-background", 20, 200, 12'000, "background.", &DrawBackgroundDrill),
     Gray<Drill::kSlowDisk>("drill-slow-disk", 22, 512),
     Gray<Drill::kStalledEngine>("drill-stalled-engine", 26, 272),
     Gray<Drill::kLossyNode>("drill-lossy-node", 16, 230),

@@ -46,6 +46,7 @@ class WriteBackEngine final : public SimEngine {
     table_.SetDurableListener(std::move(listener));
   }
   bool Stalled() const override { return table_.Stalled(); }
+  void LimitBackgroundWork(uint32_t percent) override { table_.LimitBackgroundWork(percent); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return table_.NewLoad(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t bytes) override { return table_.NewSorter(bytes); }
   void Verify(env::KvVerification what, Done done) override {

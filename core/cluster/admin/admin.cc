@@ -42,10 +42,8 @@ v1::ClientResponse Failed(const absl::Status& status) {
 
 }  // namespace
 
-Admin::Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
-             ControlHost& host)
-    : context_{options, env, identity, router, host},
-      driver_(std::make_unique<live::Driver>(context_)) {}
+Admin::Admin(const control::Context& context)
+    : context_(context), driver_(std::make_unique<live::Driver>(context_)) {}
 
 Admin::~Admin() = default;
 

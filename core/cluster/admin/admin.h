@@ -23,8 +23,7 @@ class Driver;
 
 class Admin {
  public:
-  Admin(const NodeOptions& options, env::Env& env, const Identity& identity, Router& router,
-        ControlHost& host);
+  explicit Admin(const control::Context& context);
   ~Admin();
 
   const control::Context& context() const { return context_; }

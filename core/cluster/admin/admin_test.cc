@@ -108,7 +108,8 @@ class AdminTest : public testing::Test, protected StandingEnv {
   ScanningNode node_;
   Router router_{options_, timed_, link_, node_};
   NoGroups groups_;
-  Admin admin_{options_, timed_, identity_, router_, groups_};
+  BackgroundBudget background_{timed_};
+  Admin admin_{{options_, timed_, identity_, router_, groups_, background_}};
   bool connected_ = true;
   std::optional<v1::ClientResponse> answer_;
 };

@@ -104,6 +104,9 @@ struct WorkStats {
   uint64_t waiting_for_turn = 0;
   uint64_t waited_for_turn_ns_total = 0;
   uint64_t spilled_total = 0;
+  // Of the background jobs (rule W6).
+  uint64_t background_percent = 0;
+  uint64_t background_waited_ns_total = 0;
   ReadCacheStats read_cache;
 };
 

@@ -15,6 +15,7 @@
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
 #include "core/cluster/peer/identity.h"
+#include "core/cluster/replica/background_budget.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/topology/router.h"
 #include "core/env/env.h"
@@ -82,6 +83,7 @@ struct Context {
   const Identity& identity;
   Router& router;
   ControlHost& host;
+  BackgroundBudget& background;
   mutable uint32_t change_streams = 0;  // that this node is serving
 
   std::string NodeName(NodeId node) const;

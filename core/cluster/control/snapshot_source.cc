@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/base/threshold.h"
 #include "core/env/workers.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
@@ -15,6 +17,9 @@ namespace {
 
 // A copy waits for a shard that does not answer as long as it has been running, up to this time.
 constexpr Duration kShardAwaitedMax = Duration::Seconds(30);
+
+// NodeOptions::snapshot_page_entries is normally lower.
+constexpr Threshold kPageEntriesMax{"snapshot-page-entries", 1u << 20};
 
 storage::KeyRange RangeOf(storage::Tag tag, const shard::SlotSpan& span) {
   return storage::LogicalRange(tag, storage::SlotRange{span.first, span.last});
@@ -75,15 +80,19 @@ Task<absl::Status> SnapshotSource::Next(Visit visit) {
     read.set_copied(any_role_);
     const bool at_one_timestamp = !GRAPHDB_MUTANT("prop-P7.at-one-timestamp");
     GRAPHDB_CO_RETURN_IF_ERROR(co_await check_.Begin(std::move(read), at_one_timestamp));
-    const Instant begun = context_.env.clock.Monotonic();
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await VisitPage(std::move(visit)));
-    if (pace_.has_value()) co_await pace_->AfterPage(context_.env.clock.Monotonic() - begun);
-    co_return absl::OkStatus();
+    Task<absl::Status> page = CopyPage(std::move(visit));
+    if (!yields_) co_return co_await page;
+    if (context_.background.limited()) GRAPHDB_COVER("cluster.copy_yields");
+    co_return co_await context_.background.Step(std::move(page));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(const bool passed, co_await check_.Conclude());
   if (passed) phase_ = Phase::kDone;
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> SnapshotSource::CopyPage(Visit visit) {
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await ReadPage());
+  co_return co_await VisitPage(std::move(visit));
 }
 
 Task<absl::Status> SnapshotSource::ReadPage() {
@@ -97,8 +106,9 @@ Task<absl::Status> SnapshotSource::ReadPage() {
     if (now.ok()) request.mutable_read()->set_read_ts(now->value());
   }
   v1::ReadRange* range = request.mutable_read()->add_ranges();
-  const uint32_t entries = context_.options.snapshot_page_entries;
-  range->set_limit(pace_.has_value() ? pace_->PageEntries(entries) : entries);
+  const auto entries =
+      std::min(context_.options.snapshot_page_entries, static_cast<uint32_t>(kPageEntriesMax()));
+  range->set_limit(yields_ ? context_.background.StepItems(entries) : entries);
   range->mutable_range()->set_begin(resume_.empty() ? BeginOfRange() : resume_);
   range->mutable_range()->set_end(EndOfRange());
   v1::ShardResponse* const response = &response_;

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/cluster/control/client_pace.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/copy_check.h"
 #include "core/env/task.h"
@@ -28,7 +27,8 @@ class SnapshotSource {
 
   // `full` is asked after each element, on the worker. If it is true, the page ends there.
   void PauseWhen(std::function<bool()> full) { full_ = std::move(full); }
-  void YieldToClients() { pace_.emplace(context_); }
+  // Each page becomes a step of the budget for background work.
+  void YieldToClients() { yields_ = true; }
   // Every shard has applied all commits up to the timestamp, so its role does not matter.
   void ReadInAnyRole() { any_role_ = true; }
   // Requires !done().
@@ -46,6 +46,7 @@ class SnapshotSource {
  private:
   enum class Phase { kNodes, kRelationships, kCheck, kDone };
 
+  Task<absl::Status> CopyPage(Visit visit);
   Task<absl::Status> ReadPage();
   Task<absl::Status> VisitPage(Visit visit);
   storage::Tag tag() const {
@@ -61,7 +62,7 @@ class SnapshotSource {
   const Instant begun_;
   CopyCheck check_;
   std::function<bool()> full_;
-  std::optional<ClientPace> pace_;
+  bool yields_ = false;
   bool any_role_ = false;
   Phase phase_ = Phase::kNodes;
   size_t shard_ = 0;

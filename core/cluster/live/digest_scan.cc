@@ -12,10 +12,9 @@ constexpr uint64_t kSpeedup = 3;
 // Each step is a log entry, whose sync delays the writes of clients.
 constexpr uint64_t kThrottledStepsPerSecond = 50;
 constexpr uint32_t kEntriesPerCall = 16;
-// A step runs on the event loop. While there are clients it is short, and a pause follows it.
-constexpr uint32_t kKeysBesideClients = 1'000;
-constexpr Duration kPauseBesideClients = Duration::Milliseconds(4);
-constexpr uint64_t kTimestampsPerPull = 3;  // without clients
+// A step runs on the event loop. On a side without a budget it is short, and a pause follows it.
+constexpr uint32_t kUnpacedKeys = 1'000;
+constexpr Duration kUnpacedPause = Duration::Milliseconds(4);
 constexpr Duration kRetryPause = Duration::Milliseconds(100);
 
 }  // namespace
@@ -32,10 +31,6 @@ void DigestScan::Note(const v1::ShardDigest& digest) {
   keys_ = digest.nodes() + 3 * digest.relationships();
 }
 
-void DigestScan::NotePull(Timestamp timestamp) {
-  clients_.Note(timestamp, kTimestampsPerPull, context_.router.Now());
-}
-
 // One shard at a time, because a single node applies the entries of all its shards on one thread.
 Task<void> DigestScan::Run() {
   uint32_t shard = 1;
@@ -44,8 +39,8 @@ Task<void> DigestScan::Run() {
     uint32_t keys = KeysPerStep(context_.options.live.digest_keys * kEntriesPerCall, per_second,
                                 kThrottledStepsPerSecond);
     const Instant begun = context_.router.Now();
-    const bool yields = keys > kKeysBesideClients && clients_.SeesClients(begun);
-    if (yields) keys = kKeysBesideClients;
+    const bool yields = keys > kUnpacedKeys && !side_paces_;
+    if (yields) keys = kUnpacedKeys;
     v1::SideRequest request;
     request.mutable_digest()->set_stream(ends_.stream);
     request.mutable_digest()->set_entries_max(keys);
@@ -56,10 +51,10 @@ Task<void> DigestScan::Run() {
     if (stepped) {
       Note(reply->state().digest());
       shard = reply->digest_shard();
+      side_paces_ = reply->digest_is_paced();
     }
     Duration pause = stepped ? TimeFor(keys, per_second) : kRetryPause;
-    if (yields)
-      pause = std::max(pause, std::min(context_.router.Now() - begun, kPauseBesideClients));
+    if (yields) pause = std::max(pause, std::min(context_.router.Now() - begun, kUnpacedPause));
     co_await context_.router.Sleep(pause);
   }
 }

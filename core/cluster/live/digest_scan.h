@@ -7,7 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "core/cluster/control/client_sensor.h"
 #include "core/cluster/live/stream_calls.h"
 
 namespace graphdb::cluster::live {
@@ -26,8 +25,6 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
   void Start();
   // Takes the digest that any call to the side has reported.
   void Note(const v1::ShardDigest& digest);
-  // The timestamps of successive pulls show whether this side has clients.
-  void NotePull(Timestamp timestamp);
 
   bool complete() const { return complete_; }
   // Of the side's graph; 0 until the scan is complete.
@@ -41,7 +38,7 @@ class DigestScan : public std::enable_shared_from_this<DigestScan> {
   const Side side_;
   uint64_t throttle_ = 0;
   bool stopped_ = false;
-  control::ClientSensor clients_;
+  bool side_paces_ = false;  // as in SideReply.digest_is_paced
   bool running_ = false;
   bool complete_ = false;
   uint64_t keys_ = 0;

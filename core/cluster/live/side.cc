@@ -255,13 +255,14 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   co_return reply;
 }
 
-// Each entry is small, so that clients' entries get their turn in between. `shard` is as in
-// SideRequest.digest_shard.
+// Each entry is small, so that clients' entries get their turn in between. While entries wait for
+// the budget, a call has time for only one. `shard` is as in SideRequest.digest_shard.
 SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t shard) {
   constexpr int kEntriesMax = 16;
   const uint32_t shards = context.options.num_shards;
   if (shard > shards) co_return absl::InvalidArgumentError("no such shard");
-  const uint32_t entry_keys = std::clamp(step.entries_max(), 1u, context.options.live.digest_keys);
+  const uint32_t entry_keys = context.background.StepItems(
+      std::clamp(step.entries_max(), 1u, context.options.live.digest_keys));
   v1::ShardControl control;
   *control.mutable_digest_step() = step;
   control.mutable_digest_step()->set_entries_max(entry_keys);
@@ -272,14 +273,16 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   v1::SideReply reply;
   uint64_t keys = 0;
   for (int entry = 0; entry < kEntriesMax && keys < std::max(step.entries_max(), 1u); ++entry) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
-                                co_await control::Control(context, controls));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        const ControlReplies replies,
+        co_await context.background.Step(control::Control(context, controls)));
     reply = Summarize(context, replies);
+    reply.set_digest_is_paced(shard::Features{context.options.newest_version}.background_budget);
     const bool complete = std::all_of(replies.begin(), replies.end(), [](const auto& one) {
       return one.live().digest().complete();
     });
     reply.set_digest_shard(complete && shard != 0 ? (shard + 1) % (shards + 1) : shard);
-    if (reply.refused() || complete) break;
+    if (reply.refused() || complete || context.background.limited()) break;
     keys += uint64_t{entry_keys} * replies.size();
   }
   co_return reply;
@@ -395,7 +398,7 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
     case v1::SideRequest::kPull:
       co_return co_await PullChanges(context, request.pull());
     case v1::SideRequest::kReadPage:
-      co_return co_await ReadCheckedPage(context, request.read_page());
+      co_return co_await context.background.Step(ReadCheckedPage(context, request.read_page()));
     case v1::SideRequest::kReadRetries:
       co_return co_await ReadRetries(context, request.read_retries());
     case v1::SideRequest::kApply:

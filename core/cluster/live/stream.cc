@@ -201,7 +201,6 @@ Task<absl::StatusOr<Duration>> Stream::Round() {
                               co_await CallPrimary(ends_, std::move(request)));
   if (CostlyChecksEnabled()) CheckPull(pulled, progress_, complete_at_.has_value());
   Note(pulled.state(), &primary_);
-  primary_.digest->NotePull(Timestamp(pulled.timestamp()));
   for (Completion<uint64_t>& fresh : arrived) readers_.push_back({fresh, pulled.timestamp()});
   GRAPHDB_CO_RETURN_IF_ERROR(co_await feed_.AfterPull(pulled, progress_.through()));
   const bool has_data = HasCopies(pulled);

@@ -36,11 +36,11 @@ void GatewayLoop::Learn(NodeView view) {
   GRAPHDB_CHECK(view_.facts == nullptr || gateway_.catalog() == view_.facts->catalog);
 }
 
-Readers GatewayLoop::Tick() {
+GatewayLoop::Report GatewayLoop::Tick() {
   gateway_.Tick();
   Readers readers = router_.readers();
   GRAPHDB_CHECK(readers.empty() || gateway_.running() > 0) << "a reader has outlived its statement";
-  return readers;
+  return {std::move(readers), gateway_.TakeRequests()};
 }
 
 bool GatewayLoop::Takes(const v1::ClientRequest& request, const Principal& principal) {

@@ -39,8 +39,12 @@ class GatewayLoop final : public ClientLoop {
   }
 
   void Learn(NodeView view);
+  struct Report {
+    Readers readers;
+    uint64_t requests = 0;  // as in Gateway::TakeRequests
+  };
   // Call it several times a second.
-  Readers Tick();
+  Report Tick();
   Gateway& gateway() { return gateway_; }
 
  private:

@@ -93,14 +93,16 @@ void Gateways::Refresh() {
 
 void Gateways::Tick() {
   own_.Tick();
+  cluster_->background.NoteRequests(own_.TakeRequests());
   if (others_.empty()) return;
   Publish(/*with_facts=*/admission_().admits_all);
   for (OtherLoop& other : others_) {
     if (std::exchange(other.is_ticking, true)) continue;
     env::WhenResolved(other.ref.Call("loop.tick", [](GatewayLoop& loop) { return loop.Tick(); }),
-                      [this, &other](loops::Readers readers) {
+                      [this, &other](GatewayLoop::Report report) {
                         other.is_ticking = false;
-                        SetReaders(other, std::move(readers));
+                        SetReaders(other, std::move(report.readers));
+                        cluster_->background.NoteRequests(report.requests);
                       });
   }
 }
@@ -184,6 +186,9 @@ WorkStats Gateways::Sum(const std::vector<WorkStats>& parts) const {
     sum.memory_bytes_peak = std::max(sum.memory_bytes_peak, parts[i].memory_bytes_peak);
   }
   services_.cluster->images.AddStats(&sum);
+  sum.background_percent = cluster_->background.percent();
+  sum.background_waited_ns_total =
+      static_cast<uint64_t>(cluster_->background.waited().nanoseconds());
   return sum;
 }
 

@@ -38,7 +38,12 @@ GrayWatch::GrayWatch(const NodeOptions& options, env::Env& env, PeerLink& link, 
 void GrayWatch::Tick() {
   load_.Tick(env_.clock.Monotonic(), options_.heartbeat);
   fitness_.NoteAwake();
-  presence_.SetVitals(fitness_.Vitals());
+  BackgroundBudget& background = groups_.background();
+  background.SetPeers(presence_.vitals().BackgroundLoad());
+  v1::Vitals vitals = fitness_.Vitals();
+  vitals.set_has_clients(background.own().has_clients);
+  vitals.set_background_percent(background.own().percent);
+  presence_.SetVitals(std::move(vitals));
 }
 
 void GrayWatch::Look() {

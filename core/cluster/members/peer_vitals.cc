@@ -55,6 +55,18 @@ bool PeerVitals::WaitsToLead(NodeId node) const {
   return !IsHeard(peer->second) || peer->second.back().vitals.waits_to_lead();
 }
 
+BackgroundBudget::Load PeerVitals::BackgroundLoad() const {
+  BackgroundBudget::Load load;
+  for (const auto& [node, reports] : peers_) {
+    if (!IsHeard(reports)) continue;
+    const v1::Vitals& vitals = reports.back().vitals;
+    load.has_clients = load.has_clients || vitals.has_clients();
+    const uint32_t percent = vitals.background_percent();
+    if (percent != 0 && (load.percent == 0 || percent < load.percent)) load.percent = percent;
+  }
+  return load;
+}
+
 int64_t PeerVitals::ClockOffsetMs() const {
   std::optional<int64_t> closest;
   for (const auto& [node, reports] : peers_) {

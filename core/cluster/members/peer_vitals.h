@@ -1,5 +1,5 @@
-// PeerVitals: what the peers have lately said about their disks, engines and clocks. Fitness
-// compares this node with them.
+// PeerVitals: what the peers have lately said about their disks, engines, clocks and load.
+// Fitness compares this node with them.
 //
 // Deterministic thread only.
 #pragma once
@@ -9,6 +9,7 @@
 #include <map>
 
 #include "core/base/ids.h"
+#include "core/cluster/replica/background_budget.h"
 #include "core/env/clock.h"
 #include "proto/peer.pb.h"
 
@@ -28,6 +29,8 @@ class PeerVitals {
   bool AreEnginesRunning() const;
   // Whether the peer asks for no leadership yet. One that has been silent may be about to.
   bool WaitsToLead(NodeId node) const;
+  // Of the peers that are heard: whether any has clients, and the lowest share.
+  BackgroundBudget::Load BackgroundLoad() const;
   // By how much this node's wall clock is ahead of the closest other one; 0 if that is harmless.
   int64_t ClockOffsetMs() const;
 

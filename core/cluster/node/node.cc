@@ -201,7 +201,7 @@ class Node::Impl final : public PeerHandler,
   DiskWatch disk_{options_, env_};
   Readiness readiness_{groups_};
   Gateways gateways_{options_, env_, router_};
-  Admin admin_{options_, env_, identity_, router_, *this};
+  Admin admin_{{options_, env_, identity_, router_, *this, groups_.background()}};
   scrub::Scrubber scrubber_{admin_.context(), guarded_.guard(), roster_, presence_, groups_};
   admin::AutoRebuild auto_rebuild_{admin_.context()};
   Handover handover_{groups_, membership_};

@@ -20,16 +20,16 @@ constexpr uint64_t kChangesDivisor = 32;
 constexpr uint64_t kChangedBytesAllowed = 64u << 10;
 constexpr uint64_t kBytesPerSavedChanges = 64;  // what even an empty record counts as
 
-// Calls `step` on workers until it returns true or an error.
+// Calls `step` on workers until it returns true or an error, within the budget for background work.
 template <typename Step>
-Task<absl::Status> RepeatOnWorker(env::Workers* workers, const char* kind, Step& step) {
-  const auto slice = [workers, &step] {
+Task<absl::Status> RepeatOnWorker(const control::Context& context, const char* kind, Step& step) {
+  const auto slice = [workers = context.env.workers, &step] {
     absl::StatusOr<bool> done = step();
     while (!done.value_or(true) && (workers == nullptr || !workers->SliceIsOver())) done = step();
     return done;
   };
   for (bool done = false; !done;) {
-    auto job = env::OnWorker(workers, env::Workers::Lane::kBackground, kind, slice);
+    auto job = context.background.StepOnWorker(kind, slice);
     GRAPHDB_CO_ASSIGN_OR_RETURN(done, co_await job);
   }
   co_return absl::OkStatus();
@@ -102,7 +102,7 @@ txn::AsyncOr<DatedImage> ImageFile::Decode(std::string origin) {
     if (!done.ok()) decoder.blocks.Take();  // frees it on the worker
     return done;
   };
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_.env.workers, "image.restore", step));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.restore", step));
   DatedImage dated{decoder.date, nullptr};
   auto apply = ApplyChanges(context_, decoder.blocks.Take(), std::move(decoder.changes));
   GRAPHDB_CO_ASSIGN_OR_RETURN(dated.image, co_await apply);
@@ -165,7 +165,7 @@ Task<absl::Status> ImageFile::Write(DatedImage newest, std::string origin) {
     GRAPHDB_RETURN_IF_ERROR(status);
     return true;
   };
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_.env.workers, "image.save", step));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.save", step));
   GRAPHDB_COVER("image.saved");
   content_ = std::move(content);
   co_return absl::OkStatus();
@@ -191,7 +191,7 @@ Task<absl::Status> ImageFile::AppendChanges(Content content, Timestamp ts) {
     GRAPHDB_RETURN_IF_ERROR(content.records.Write(record));
     return true;
   };
-  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_.env.workers, "image.save", step));
+  GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.save", step));
   content_ = std::move(content);
   co_return absl::OkStatus();
 }
@@ -214,7 +214,7 @@ Task<void> ImageFile::Remove() {
     files->RemoveSaved();
     return true;
   };
-  (void)co_await RepeatOnWorker(context_.env.workers, "image.remove", step);
+  (void)co_await RepeatOnWorker(context_, "image.remove", step);
 }
 
 }  // namespace graphdb::cluster::read_cache

@@ -83,7 +83,9 @@ txn::AsyncOr<Pages> ImagePages::Next() {
   std::vector<std::pair<Cursor, Completion<v1::ImagePage>>> local;
   std::vector<Cursor> asked;
   txn::ShardRequests requests;
-  for (size_t left = scans ? kShardsLoadedAtOnce() : SIZE_MAX; left > 0 && !done(); --left) {
+  // A round of a scan is one step of the budget for background work, and should be short.
+  const size_t scanned_at_once = source_.context.background.limited() ? 1 : kShardsLoadedAtOnce();
+  for (size_t left = scans ? scanned_at_once : SIZE_MAX; left > 0 && !done(); --left) {
     const Cursor& cursor = open_.front();
     if (auto page = ReadLocally(cursor)) {
       local.emplace_back(cursor, *std::move(page));

@@ -35,8 +35,8 @@ absl::Status PutAll(image::ImageEditor& editor, const Pages& pages) {
 }
 
 // The editor is freed on a worker too, with an image that it has not finished.
-txn::AsyncOr<image::ImageRef> Finish(env::Workers* workers, env::Workers::Lane lane, Editor editor,
-                                     Pages pages, absl::Status status) {
+txn::AsyncOr<image::ImageRef> Finish(const control::Context& context, env::Workers::Lane lane,
+                                     Editor editor, Pages pages, absl::Status status) {
   struct Work {
     absl::StatusOr<image::ImageRef> Step(env::Workers* on) {
       if (status.ok()) status = PutAll(*editor, std::exchange(pages, {}));
@@ -55,10 +55,14 @@ txn::AsyncOr<image::ImageRef> Finish(env::Workers* workers, env::Workers::Lane l
     absl::Status status;
   };
   Work work{std::move(editor), std::move(pages), std::move(status)};
+  const auto slice = [&work, workers = context.env.workers] { return work.Step(workers); };
   while (true) {
-    Completion<absl::StatusOr<image::ImageRef>> step = env::OnWorker(
-        workers, lane, "image.finish", [&work, workers] { return work.Step(workers); });
-    absl::StatusOr<image::ImageRef> image = co_await step;
+    absl::StatusOr<image::ImageRef> image;
+    if (lane == env::Workers::Lane::kBackground) {
+      image = co_await context.background.StepOnWorker("image.finish", slice);
+    } else {
+      image = co_await env::OnWorker(context.env.workers, lane, "image.finish", slice);
+    }
     if (!image.ok() || *image != nullptr) co_return image;
   }
 }
@@ -72,11 +76,13 @@ Task<absl::Status> ScanPart(ImageSource source, v1::ImageRead::Part part, Timest
   request.mutable_image()->set_since(since.value());
   ImagePages reader(source, std::move(request), &date->lineages);
   for (Pages pages; !reader.done() || !pages.empty();) {
+    const Instant admitted = co_await source.context.background.Admit();
     Completion<absl::Status> decoded =
         env::OnWorker(source.context.env.workers, env::Workers::Lane::kBackground, "image.decode",
                       [editor, &pages] { return PutAll(*editor, std::exchange(pages, {})); });
     absl::StatusOr<Pages> next = co_await reader.Next();
     const absl::Status status = co_await decoded;
+    source.context.background.Charge(admitted);
     GRAPHDB_CO_RETURN_IF_ERROR(status);
     GRAPHDB_CO_ASSIGN_OR_RETURN(pages, std::move(next));
   }
@@ -96,8 +102,8 @@ txn::AsyncOr<DatedImage> ScanParts(ImageSource source, DatedImage dated,
     if (loads && part == v1::ImageRead::RELATIONSHIPS) editor->BeginRelationships();
     if (status.ok()) status = co_await ScanPart(source, part, since, editor.get(), &dated);
   }
-  txn::AsyncOr<image::ImageRef> finish = Finish(
-      source.context.env.workers, env::Workers::Lane::kBackground, std::move(editor), {}, status);
+  txn::AsyncOr<image::ImageRef> finish =
+      Finish(source.context, env::Workers::Lane::kBackground, std::move(editor), {}, status);
   GRAPHDB_CO_ASSIGN_OR_RETURN(dated.image, co_await finish);
   co_return dated;
 }
@@ -173,7 +179,7 @@ txn::AsyncOr<Pages> ReadJournals(ImageSource source, ImageDate base, Timestamp t
 
 txn::AsyncOr<image::ImageRef> ApplyChanges(const control::Context& context, image::ImageRef base,
                                            Pages changes) {
-  return Finish(context.env.workers, env::Workers::Lane::kRead,
+  return Finish(context, env::Workers::Lane::kRead,
                 std::make_shared<image::ImageEditor>(std::move(base), SpaceForImages(context),
                                                      /*may_repeat=*/true),
                 std::move(changes), absl::OkStatus());

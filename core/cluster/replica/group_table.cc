@@ -67,8 +67,9 @@ GroupHost* GroupTable::FindOrMake(ShardId group) {
     meta_host_->LoadView();
     replica.group->SetMachine(meta_host_.get());
   } else {
-    replica.shard = std::make_unique<ShardHost>(options_, env_, *replica.group, router_, adjacency_,
-                                                nodes_, parts_);
+    replica.shard =
+        std::make_unique<ShardHost>(options_, env_, *replica.group, router_,
+                                    ShardHost::Shared{adjacency_, nodes_, parts_, background_});
     replica.group->SetMachine(replica.shard.get());
   }
   return replica.group.get();

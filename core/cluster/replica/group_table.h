@@ -16,6 +16,7 @@
 #include "core/base/flat_map.h"
 #include "core/cluster/api/node_stats.h"
 #include "core/cluster/peer/identity.h"
+#include "core/cluster/replica/background_budget.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/log_pacer.h"
 #include "core/cluster/replica/meta_host.h"
@@ -83,6 +84,7 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   StoreId store() const { return identity_.store; }
   raft::NodeLog& log() { return log_; }
   const raft::NodeLog& log() const { return log_; }
+  BackgroundBudget& background() { return background_; }
   NodeBeats& beats() { return beats_; }
   const storage::AdjacencyCache& adjacency() const { return adjacency_; }
   const storage::NodeCache& nodes() const { return nodes_; }
@@ -115,7 +117,8 @@ class GroupTable final : public BeatHost, public raft::NodeLogHost {
   NodeBeats beats_;
   storage::AdjacencyCache adjacency_;
   storage::NodeCache nodes_;
-  IndexParts parts_{env_};
+  BackgroundBudget background_{env_};
+  IndexParts parts_{env_, background_};
   FlatMap<ShardId, Replica> replicas_;
   SnapshotTurns turns_{[this](ShardId group) { return Find(group)->receives_snapshot(); }};
   std::unique_ptr<MetaHost> meta_host_;

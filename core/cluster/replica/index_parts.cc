@@ -9,6 +9,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/env/loop_ref.h"
 #include "core/env/workers.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/build_part.h"
@@ -18,8 +19,6 @@ namespace graphdb::cluster {
 namespace {
 
 constexpr size_t kPartSorterBytes = 16u << 20;
-constexpr Duration kPartYieldsFor = Duration::Milliseconds(200);  // after a client's request
-constexpr Duration kPartPauseMax = Duration::Milliseconds(50);
 
 }  // namespace
 
@@ -32,8 +31,8 @@ struct IndexParts::Job {
   // While a slice runs, only the worker uses these two.
   std::unique_ptr<shard::PartWriter> writer;
   absl::StatusOr<bool> complete = false;
-  Instant slice_begun;
-  bool urgent = false;  // its shard is paused
+  std::optional<Instant> admitted;  // of the running slice, if the budget has admitted it
+  bool urgent = false;              // its shard is paused
   bool ended = false;
   bool dropped = false;
   std::unique_ptr<env::SortedLoad> load;
@@ -97,13 +96,28 @@ void IndexParts::StartQueued() {
       env_.workers == nullptr ? 1 : std::max<size_t>(1, env_.workers->threads() / 2);
   while (running_ < most && !queue_.empty()) {
     ++running_;
-    RunSlice(queue_.front());
+    const JobRef job = std::move(queue_.front());
     queue_.pop_front();
+    AskForSlice(job);
   }
 }
 
+// A paused shard may be waiting for the turn of any running job.
+void IndexParts::AskForSlice(const JobRef& job) {
+  if (std::ranges::any_of(jobs_, [](const auto& one) { return one.second->urgent; })) {
+    return RunSlice(job);
+  }
+  pausing_.push_back(job);
+  env::WhenResolved(budget_.Admit(), [this](Instant admitted) {
+    if (pausing_.empty()) return budget_.Charge(admitted);
+    const JobRef next = std::move(pausing_.front());
+    pausing_.pop_front();
+    next->admitted = admitted;
+    RunSlice(next);
+  });
+}
+
 void IndexParts::RunSlice(const JobRef& job) {
-  job->slice_begun = env_.clock.Monotonic();
   auto work = [job, workers = env_.workers] {
     job->complete =
         job->writer->Continue([workers] { return workers != nullptr && workers->SliceIsOver(); });
@@ -117,25 +131,9 @@ void IndexParts::RunSlice(const JobRef& job) {
                     [this, job] { EndSlice(job); });
 }
 
-// A paused shard may be waiting for the turn of any running job.
-bool IndexParts::YieldsToClients() {
-  const Instant now = env_.clock.Monotonic();
-  if (std::exchange(client_seen_, false)) yields_until_ = now + kPartYieldsFor;
-  return now < yields_until_ &&
-         std::ranges::none_of(jobs_, [](const auto& one) { return one.second->urgent; });
-}
-
 void IndexParts::EndSlice(const JobRef& job) {
-  if (!job->dropped && job->complete.ok() && !*job->complete) {
-    if (!YieldsToClients()) return RunSlice(job);
-    const Duration pause = std::min(env_.clock.Monotonic() - job->slice_begun, kPartPauseMax);
-    pausing_.push_back(job);
-    env_.scheduler.After(pause, "index.pause", [this] {
-      RunSlice(pausing_.front());
-      pausing_.pop_front();
-    });
-    return;
-  }
+  if (const auto admitted = std::exchange(job->admitted, std::nullopt)) budget_.Charge(*admitted);
+  if (!job->dropped && job->complete.ok() && !*job->complete) return AskForSlice(job);
   if (!job->dropped && job->complete.ok()) {
     job->part.set_end(job->writer->end());
     job->load = job->writer->TakeLoad();
@@ -169,6 +167,9 @@ Completion<void> IndexParts::WhenEnded(ShardId shard, bool urgent) {
   const JobRef& job = jobs_.at(shard);
   job->urgent = job->urgent || urgent;
   if (urgent && std::erase(queue_, job) > 0) queue_.push_front(job);
+  if (urgent) {
+    for (const JobRef& pausing : std::exchange(pausing_, {})) RunSlice(pausing);
+  }
   return job->waiters.emplace_back();
 }
 

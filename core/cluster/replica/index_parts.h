@@ -1,8 +1,8 @@
 // IndexParts: prepares the open parts of the indexes of a node's shards on workers, so that the
 // entry that ingests a part finds its load ready (ADR 0102).
 //
-// The shards take turns, and use at most half of the workers. While the node has clients, they use
-// them for half of the time.
+// The shards take turns, and use at most half of the workers. Each slice is a step of the budget
+// for background work, unless a shard is paused until its part is ready.
 //
 // Deterministic thread only.
 #pragma once
@@ -15,6 +15,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/cluster/replica/background_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 #include "proto/records.pb.h"
@@ -23,14 +24,11 @@ namespace graphdb::cluster {
 
 class IndexParts {
  public:
-  explicit IndexParts(env::Env& env) : env_(env) {}
+  IndexParts(env::Env& env, BackgroundBudget& budget) : env_(env), budget_(budget) {}
 
   // Begins the part that is open in the engine, unless it has begun, and drops any other.
   absl::Status Follow(ShardId shard);
   void Drop(ShardId shard);
-
-  // Is called for each read and write of a client.
-  void NoteClient() { client_seen_ = true; }
 
   // Waits for the open part. kCancelled if there is none, or it is dropped meanwhile.
   Task<absl::StatusOr<v1::IndexPart>> Await(ShardId shard);
@@ -49,18 +47,17 @@ class IndexParts {
   // Resolves when the job has ended or is dropped. An urgent one goes to the front of the queue.
   Completion<void> WhenEnded(ShardId shard, bool urgent);
   void StartQueued();
+  void AskForSlice(const JobRef& job);
   void RunSlice(const JobRef& job);
   void EndSlice(const JobRef& job);
-  bool YieldsToClients();
   void Wake(Job& job);
 
   env::Env& env_;
+  BackgroundBudget& budget_;
   std::map<ShardId, JobRef> jobs_;
   std::deque<JobRef> queue_;
-  std::deque<JobRef> pausing_;  // between two slices; they count as running
+  std::deque<JobRef> pausing_;  // they wait for the budget, and count as running
   size_t running_ = 0;
-  bool client_seen_ = false;  // since the last slice
-  Instant yields_until_;
 };
 
 }  // namespace graphdb::cluster

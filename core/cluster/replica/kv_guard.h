@@ -49,6 +49,7 @@ class KvGuard final : public env::KvEngine {
     engine_.SetDurableListener(std::move(listener));
   }
   bool Stalled() const override { return engine_.Stalled(); }
+  void LimitBackgroundWork(uint32_t percent) override { engine_.LimitBackgroundWork(percent); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override {

@@ -171,7 +171,8 @@ class RunFollower final : StandingEnv, NotedMachine {
     index.set_part_open(true);
     engine_.mutable_map()[shard::StateKey(kRunShard)] = shard::EncodeRecord(state);
     env::Env env{clock_, scheduler_, network_, disk_, engine_, random_, events_, process_};
-    IndexParts parts(env);
+    BackgroundBudget budget(env);
+    IndexParts parts(env, budget);
     EXPECT_TRUE(parts.Follow(kRunShard).ok());
     while (scheduler_.RunOne()) continue;
 

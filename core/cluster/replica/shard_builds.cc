@@ -13,7 +13,6 @@
 namespace graphdb::cluster {
 namespace {
 
-constexpr Duration kBuildPauseMax = Duration::Milliseconds(50);
 constexpr Duration kBuildRoomPause = Duration::Seconds(2);
 constexpr Duration kCollectorPoll = Duration::Milliseconds(10);
 // An index with no more versions than this is built by one batch, which needs no flush.
@@ -35,9 +34,8 @@ void ShardHost::Build() {
   Spawn(RunBuildSteps(), [this] { building_ = false; });
 }
 
-// One step is in the log at a time, and a pause of its length follows it, so that clients keep most
-// of the node. Nothing is collected while a part is open, so the collector then gets as much time
-// as the part has taken, if it can use it.
+// One step is in the log at a time. Nothing is collected while a part is open, so the collector
+// then gets as much time as the part has taken, if it can use it.
 Task<void> ShardHost::RunBuildSteps() {
   for (bool applied = true; applied && leader_.leading() && leader_.state().needs_build_step;) {
     const Instant asked = env_.clock.Monotonic();
@@ -46,12 +44,12 @@ Task<void> ShardHost::RunBuildSteps() {
     const bool ends_part = step->has_ingest_part();
     v1::ShardControl control;
     *control.mutable_build_step() = *std::move(step);
-    const Instant begun = env_.clock.Monotonic();
+    const Instant admitted = co_await budget_.Admit();
     applied = co_await Control(std::move(control));
-    co_await router_.Sleep(std::min(env_.clock.Monotonic() - begun, kBuildPauseMax));
+    budget_.Charge(admitted);
     if (!ends_part) continue;
     const Instant turn_end = env_.clock.Monotonic() + (env_.clock.Monotonic() - asked);
-    while (leader_.collecting() && env_.clock.Monotonic() < turn_end) {
+    while (leader_.collector() != txn::CollectorState::kIdle && env_.clock.Monotonic() < turn_end) {
       co_await router_.Sleep(kCollectorPoll);
     }
   }
@@ -59,7 +57,7 @@ Task<void> ShardHost::RunBuildSteps() {
 
 Task<std::optional<v1::BuildStep>> ShardHost::NextBuildStep() {
   v1::BuildStep step;
-  step.set_entries_max(options_.tuning.build_step_entries);
+  step.set_entries_max(budget_.StepItems(options_.tuning.build_step_entries));
   if (!leader_.state().journal_begun) {
     const absl::StatusOr<Timestamp> now = co_await router_.GetTimestamp();
     if (!now.ok()) co_return std::nullopt;

@@ -13,6 +13,7 @@
 #include "core/cluster/replica/copy_answers.h"
 #include "core/cluster/topology/placement.h"
 #include "core/cypher/api/fragment.h"
+#include "core/env/loop_ref.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/shard/index/follow.h"
@@ -31,10 +32,11 @@ static_assert(txn::TransactionLimits{}.commit_bytes_max + kCommitFrameBytesMax <
               "txn.commit_bytes_max: a commit has to fit a proposal");
 
 txn::ShardLeaderOptions LeaderOptions(const NodeOptions& options, env::Env& env, ShardId shard,
-                                      storage::NodeCache* nodes, const Router& router) {
+                                      ShardHost::Shared shared, const Router& router) {
   txn::ShardLeaderOptions out;
   out.shard = shard;
-  out.nodes = nodes;
+  out.nodes = &shared.nodes;
+  out.limits_background = [&budget = shared.budget] { return budget.limited(); };
   out.founding_slots = shard::ShardMap::Equal(options.num_shards).Entry(shard).slots;
   out.txn_life_periods = options.txn_life_periods;
   out.dedupe_retention_periods = options.tuning.dedupe_retention_periods;
@@ -96,16 +98,17 @@ v1::Schema SchemaToFollow(const v1::Schema& schema, const shard::ShardStateView&
 }  // namespace
 
 ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-                     storage::AdjacencyCache& cache, storage::NodeCache& nodes, IndexParts& parts)
+                     Shared shared)
     : options_(options),
       env_(env),
       group_(group),
       router_(router),
-      cache_(cache),
-      nodes_(nodes),
-      parts_(parts),
+      cache_(shared.cache),
+      nodes_(shared.nodes),
+      parts_(shared.parts),
+      budget_(shared.budget),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
-      leader_(LeaderOptions(options, env, group.group(), &nodes, router), env.kv, cache) {}
+      leader_(LeaderOptions(options, env, group.group(), shared, router), env.kv, shared.cache) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const v1::MetaStateView* const meta = router_.KnownMeta();
@@ -125,7 +128,6 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witne
     AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
     RefuseHoldInBackfill(leader_.state(), request.mutable_control());
   }
-  if (request.has_read() && !request.read().for_copy()) parts_.NoteClient();
   const uint64_t id = ++last_request_;
   replies_.Insert(id, WithCopyChecks(options_, env_, group_, request, std::move(reply)));
   const std::optional<LogIndex> read_index =
@@ -176,6 +178,23 @@ void ShardHost::Step(txn::ShardEvent event) {
       std::visit([this](auto& e) { Carry(std::move(e)); }, effect);
     }
     effects_.clear();
+    PaceCollector();
+  });
+}
+
+void ShardHost::PaceCollector() {
+  const txn::CollectorState state = leader_.collector();
+  if (collector_admitted_.has_value() && state != txn::CollectorState::kWorking) {
+    budget_.Charge(*std::exchange(collector_admitted_, std::nullopt));
+  }
+  if (state != txn::CollectorState::kWaiting || std::exchange(collector_asks_, true)) return;
+  // In an event of its own, so that the step is the next one that the leader takes.
+  env::WhenResolved(budget_.Admit(), [this](Instant admitted) {
+    env_.scheduler.Post("shard.collect", [this, admitted] {
+      collector_asks_ = false;
+      collector_admitted_ = admitted;
+      Step(txn::shard_event::MayCollect{});
+    });
   });
 }
 
@@ -274,9 +293,6 @@ void ShardHost::Advance(const raft::Entry& entry, env::KvBatch* batch) {
 
 void ShardHost::Applied(const raft::Entry& entry) {
   const uint64_t revision = leader_.state().schema_revision;
-  if (result_.kind == v1::ShardCommand::kCommit || result_.kind == v1::ShardCommand::kPrepare) {
-    parts_.NoteClient();
-  }
   // Every replica begins a part at the entry that opens it. Whoever needs it repeats a failed read.
   if (result_.kind == v1::ShardCommand::kControl && result_.state_changed) {
     parts_.Follow(group_.group()).IgnoreError();

@@ -18,6 +18,7 @@
 
 #include "absl/functional/any_invocable.h"
 #include "core/base/lookup_map.h"
+#include "core/cluster/replica/background_budget.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/hold_clock.h"
 #include "core/cluster/replica/index_parts.h"
@@ -36,9 +37,16 @@ class ShardHost final : public StateMachine {
  public:
   using Reply = absl::AnyInvocable<void(v1::ShardResponse)>;
 
-  // The caches and `parts` are of the node's engine, and are shared by its shards.
+  // What the shards of a node have in common.
+  struct Shared {
+    storage::AdjacencyCache& cache;
+    storage::NodeCache& nodes;
+    IndexParts& parts;
+    BackgroundBudget& budget;
+  };
+
   ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group, Router& router,
-            storage::AdjacencyCache& cache, storage::NodeCache& nodes, IndexParts& parts);
+            Shared shared);
 
   void Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness = {});
 
@@ -75,6 +83,8 @@ class ShardHost final : public StateMachine {
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);
   Task<absl::StatusOr<PreparedLoad>> LoadRun(v1::IngestRun run);
+  // Gets the collector its next step from the budget, and charges the one that has ended.
+  void PaceCollector();
   void NoteDisagreement(const raft::Entry& entry);
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
@@ -92,12 +102,15 @@ class ShardHost final : public StateMachine {
   storage::AdjacencyCache& cache_;
   storage::NodeCache& nodes_;
   IndexParts& parts_;
+  BackgroundBudget& budget_;
   shard::ShardStateMachine machine_;
   txn::ShardLeader leader_;
   HoldClock hold_clock_;
   bool advancing_hold_clock_ = false;
   bool following_schema_ = false;
   bool building_ = false;
+  bool collector_asks_ = false;  // the budget
+  std::optional<Instant> collector_admitted_;
   shard::ApplyResult result_;  // of the entry that is being applied
   std::unique_ptr<RunLoader> run_loader_;
 

@@ -11,7 +11,6 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
-#include "core/cluster/control/client_sensor.h"
 #include "core/cluster/schema/await.h"
 #include "core/cluster/schema/barriers.h"
 #include "core/cluster/schema/scan_pages.h"
@@ -26,11 +25,9 @@ using Stage = v1::ScanMark::Stage;
 
 constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
 constexpr size_t kClusterPageElements = 32'000;
-constexpr size_t kGentlePageElements = 500;  // of a shard while clients are active
 constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
 // The meta leader then turns to other constraints, and notices whether it still leads.
 constexpr Duration kScanTurn = Duration::Seconds(5);
-constexpr uint64_t kBackgroundTimestamps = 2;  // that others may take in a page without clients
 
 // Rough shares of the time that a constraint takes.
 constexpr double kIndexWeight = 4;
@@ -140,37 +137,27 @@ class Scan {
     mark_.set_percent(std::max(mark_.percent(), static_cast<uint32_t>(share * 100)));
   }
 
-  // While clients are active, a pause of its length follows each page, or each commit of keys. The
-  // pages are then small, except those of index keys, which only workers handle.
+  // Only workers handle the pages of index keys, so those stay large while there are clients.
   txn::AsyncOr<ScannedPage> ReadPage() {
-    const Instant begun = context_.router.Now();
+    BackgroundBudget& budget = context_.background;
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
-    request.gently = (!clients_.measured() || clients_.SeesClients(begun)) &&
-                     !GRAPHDB_BUGGIFY("schema.scan_ignores_clients");
-    const bool is_small = request.gently && mark_.stage() != v1::ScanMark::NEIGHBORS;
-    const size_t share =
-        is_small ? kGentlePageElements : kClusterPageElements / context_.options.num_shards;
-    request.limit = static_cast<uint32_t>(std::clamp<size_t>(share, 1, kShardPageElements()));
-    absl::StatusOr<ScannedPage> page;
+    request.limit = static_cast<uint32_t>(std::clamp<size_t>(
+        kClusterPageElements / context_.options.num_shards, 1, kShardPageElements()));
+    if (mark_.stage() == v1::ScanMark::NEIGHBORS) {
+      co_return co_await budget.Step(FindNeighbors(request));
+    }
+    if (!GRAPHDB_BUGGIFY("schema.scan_ignores_clients")) {
+      // A key costs about as much as two elements that are only read.
+      request.limit = budget.StepItems(2 * request.limit) / 2;
+    }
     if (mark_.stage() == v1::ScanMark::ELEMENTS) {
-      page = co_await TestElements(request);
-    } else if (mark_.stage() == v1::ScanMark::NEIGHBORS) {
-      page = co_await FindNeighbors(request);
-    } else {
-      if (mark_.cursor().empty() && !GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")) {
-        GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitEarlierTransactions(context_)).status());
-      }
-      page = co_await WriteKeys(request, *keys_, &keys_ahead_);
+      co_return co_await budget.Step(TestElements(request));
     }
-    if (!page.ok()) co_return page;
-    const Instant now = context_.router.Now();
-    const uint64_t before = std::exchange(page_timestamps_, page->timestamps);
-    clients_.Note(page->read_at, std::max(before, page->timestamps) + kBackgroundTimestamps, now);
-    if (request.gently && page->next.has_value() && mark_.stage() != v1::ScanMark::KEYS) {
-      co_await context_.router.Sleep(std::min(now - begun, kGentlePauseMax));
+    if (mark_.cursor().empty() && !GRAPHDB_MUTANT("rule-X7.build-waits-for-prepared")) {
+      GRAPHDB_CO_RETURN_IF_ERROR((co_await AwaitEarlierTransactions(context_)).status());
     }
-    co_return page;
+    co_return co_await WriteKeys(request, *keys_, &keys_ahead_);
   }
 
   // A refusal is no error: without its mark, a scan only begins again.
@@ -189,8 +176,6 @@ class Scan {
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
   std::optional<KeyPage> keys_ahead_;
-  control::ClientSensor clients_;
-  uint64_t page_timestamps_ = 0;  // that the previous page has taken
   size_t unmarked_pages_ = 0;
 };
 

@@ -178,19 +178,9 @@ txn::AsyncOr<KeyOutcome> CommitBatches(const PageRequest& request, const v1::Key
     Completion<absl::StatusOr<KeyOutcome>> ended = *next++;
     auto commit =
         CommitBatch(request.manager, set, std::move(writers[shard.value()]), std::move(batch));
-    if (request.gently) {
-      Router& router = request.context.router;
-      const Instant begun = router.Now();
-      absl::StatusOr<KeyOutcome> outcome = co_await commit;
-      ended.Resolve(std::move(outcome));
-      // A scan of one page is too short to disturb clients.
-      if (request.cursor.has_value())
-        co_await router.Sleep(std::min(router.Now() - begun, kGentlePauseMax));
-      continue;
-    }
-    Spawn(std::move(commit), [ended](absl::StatusOr<KeyOutcome> outcome) mutable {
-      ended.Resolve(std::move(outcome));
-    });
+    Spawn(
+        request.context.background.Step(std::move(commit)),
+        [ended](absl::StatusOr<KeyOutcome> outcome) mutable { ended.Resolve(std::move(outcome)); });
   }
   absl::StatusOr<KeyOutcome> all = KeyOutcome::kDone;
   for (auto& one : pending) {
@@ -208,7 +198,6 @@ txn::AsyncOr<KeyPage> BeginKeyPage(const PageRequest& request) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(page.writers, co_await BeginWriters(request));
   }
   GRAPHDB_CO_ASSIGN_OR_RETURN(page.scanned.read_at, co_await request.context.router.GetTimestamp());
-  page.scanned.timestamps = 1 + 2 * uint64_t{request.context.options.num_shards};
   co_return page;
 }
 
@@ -239,7 +228,6 @@ txn::AsyncOr<KeyPage> ReadKeyPage(PageRequest request, v1::KeySet set, KeyPage p
 txn::AsyncOr<ScannedPage> TestElements(PageRequest request) {
   ScannedPage page;
   GRAPHDB_CO_ASSIGN_OR_RETURN(page.read_at, co_await request.context.router.GetTimestamp());
-  page.timestamps = 1;
   v1::ReadRequest read = ReadOfLabel(request, page.read_at);
   if (request.constraint.types() == 0) {
     v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
@@ -271,7 +259,6 @@ txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await request.manager.Begin());
   ScannedPage page;
   page.read_at = transaction->start_ts();
-  page.timestamps = 1;
   v1::ReadRequest read = ReadOfLabel(request, page.read_at);
   read.mutable_search()->mutable_constraint()->set_kind(v1::ConstraintSearch::INDEX_KEYS);
   v1::NodeFilter& filter = *read.mutable_search()->mutable_filter();
@@ -299,14 +286,18 @@ txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request) {
 // these commits. It returns only when that read has ended, because it refers to the manager.
 txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
                                     std::optional<KeyPage>* ahead) {
+  BackgroundBudget& budget = request.context.background;
   KeyPage keys;
   if (ahead->has_value()) {
     keys = *std::exchange(*ahead, std::nullopt);
   } else {
+    const Instant admitted = co_await budget.Admit();
     GRAPHDB_CO_ASSIGN_OR_RETURN(KeyPage begun, co_await BeginKeyPage(request));
     GRAPHDB_CO_ASSIGN_OR_RETURN(keys, co_await ReadKeyPage(request, set, std::move(begun)));
+    budget.Charge(admitted);
   }
-  const bool reads_ahead = !request.gently && keys.scanned.next.has_value();
+  // The writers of a page that is read ahead are open for longer, and conflict with more clients.
+  const bool reads_ahead = !budget.limited() && keys.scanned.next.has_value();
   Completion<absl::StatusOr<KeyPage>> next;
   if (reads_ahead) {
     request.cursor = keys.scanned.next;

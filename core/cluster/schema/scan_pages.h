@@ -19,8 +19,6 @@
 
 namespace graphdb::cluster::schema {
 
-inline constexpr Duration kGentlePauseMax = Duration::Milliseconds(50);
-
 // What it refers to outlives the page.
 struct PageRequest {
   const control::Context& context;
@@ -28,7 +26,6 @@ struct PageRequest {
   const v1::IndexDefinition& constraint;
   std::optional<std::string> cursor;  // unset for the first page
   uint32_t limit = 0;                 // of each shard
-  bool gently = false;                // it pauses after each commit, and does not read ahead
 };
 
 struct ScannedPage {
@@ -36,7 +33,6 @@ struct ScannedPage {
   std::optional<txn::Breach> breach;
   txn::KeyBuildStep::Outcome keys = txn::KeyBuildStep::Outcome::kDone;
   Timestamp read_at;
-  uint64_t timestamps = 0;  // that the page has taken from the oracle, at most
   // Of FindNeighbors: the entries that it has passed, and an estimate of all.
   uint64_t entries = 0;
   uint64_t expected = 0;
@@ -56,7 +52,8 @@ txn::AsyncOr<ScannedPage> TestElements(PageRequest request);
 // Merges the index entries of all shards, and reads only the elements that share an index key.
 txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request);
 // Requires that no two nodes share a value. Each shard gets its keys in one transaction.
-// Meanwhile it may read the next page into `ahead`, which the call for that page takes.
+// Meanwhile it may read the next page into `ahead`, which the call for that page takes. The read
+// and each commit are steps of the budget for background work.
 txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
                                     std::optional<KeyPage>* ahead);
 

@@ -5,7 +5,6 @@
 #include "core/base/cover.h"
 #include "core/cluster/scrub/throttle.h"
 #include "core/env/cache_files.h"
-#include "core/env/workers.h"
 
 namespace graphdb::cluster::scrub {
 namespace {
@@ -14,7 +13,8 @@ constexpr uint64_t kCacheBytesPerStep = uint64_t{1} << 20;
 
 }  // namespace
 
-Task<uint64_t> VerifyCacheBlocks(env::Env* env, uint64_t bytes_per_second) {
+Task<uint64_t> VerifyCacheBlocks(env::Env* env, BackgroundBudget* budget,
+                                 uint64_t bytes_per_second) {
   env::CacheFiles* const files = env->cache_files;
   // Blocks beyond this end are new, and wait for the next scrub.
   const uint64_t end = files == nullptr ? 0 : files->mapped_bytes();
@@ -26,9 +26,7 @@ Task<uint64_t> VerifyCacheBlocks(env::Env* env, uint64_t bytes_per_second) {
       files->VerifyBlocks(offset, bytes);
       return true;
     };
-    Completion<bool> verified =
-        env::OnWorker(env->workers, env::Workers::Lane::kBackground, "scrub.cache", verify);
-    (void)co_await verified;
+    (void)co_await budget->StepOnWorker("scrub.cache", verify);
     Completion<void> paused;
     env->scheduler.After(throttle.AfterStep(bytes, bytes_per_second, env->clock.Monotonic()),
                          "scrub.cache", [paused]() mutable { paused.Resolve(); });

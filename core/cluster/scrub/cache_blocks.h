@@ -7,12 +7,14 @@
 
 #include <cstdint>
 
+#include "core/cluster/replica/background_budget.h"
 #include "core/env/env.h"
 #include "core/env/task.h"
 
 namespace graphdb::cluster::scrub {
 
-// Returns the bytes that it has covered. A rate of 0 means no limit. `env` outlives the task.
-Task<uint64_t> VerifyCacheBlocks(env::Env* env, uint64_t bytes_per_second);
+// Returns the bytes that it has covered. A rate of 0 means no limit. The pointers outlive the task.
+Task<uint64_t> VerifyCacheBlocks(env::Env* env, BackgroundBudget* budget,
+                                 uint64_t bytes_per_second);
 
 }  // namespace graphdb::cluster::scrub

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/entry_load.h"
+#include "core/env/loop_ref.h"
 #include "core/env/workers.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/keys.h"
@@ -99,10 +100,7 @@ void Digests::Capture(ShardId group, uint64_t round, LogIndex index) {
   job.result.set_state(v1::ReplicaDigest::WORKING);
   job.index = index;
   job.awaits_index = true;
-  engine_.SetWriteObserver([this](ShardId shard, LogIndex written) {
-    throttle_.NoteAppliedEntry();
-    OnWrite(shard, written);
-  });
+  engine_.SetWriteObserver([this](ShardId shard, LogIndex written) { OnWrite(shard, written); });
   OnWrite(group, host->applied().index);
 }
 
@@ -146,16 +144,25 @@ bool Digests::Start(ShardId group, uint64_t round, uint32_t interruptions) {
 }
 
 void Digests::Step(const std::weak_ptr<Job>& weak) {
+  if (weak.expired()) return;
+  env::WhenResolved(budget_.Admit(), [this, weak](Instant admitted) { RunStep(weak, admitted); });
+}
+
+void Digests::RunStep(const std::weak_ptr<Job>& weak, Instant admitted) {
   const std::shared_ptr<Job> job = weak.lock();
   if (job == nullptr) return;
   const uint32_t keys = std::max(options_.tuning.count_step_entries, kHashStepKeysMin);
   auto work = [hasher = job->hasher, keys] { hasher->Step(keys); };
+  auto done = [this, weak, admitted] {
+    budget_.Charge(admitted);
+    OnStepped(weak);
+  };
   if (env_.workers != nullptr) {
     return env_.workers->Run(env::Workers::Lane::kBackground, "scrub.digest", std::move(work),
-                             [this, weak] { OnStepped(weak); });
+                             std::move(done));
   }
   work();
-  OnStepped(weak);
+  done();
 }
 
 void Digests::OnStepped(const std::weak_ptr<Job>& weak) {

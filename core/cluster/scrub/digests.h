@@ -8,13 +8,13 @@
 //   2. There is at most one digest for each group, and it ends when nobody polls it any more.
 //   3. All digests together read at most at scrub.rate, unless earlier ones were interrupted.
 //
-// Deterministic thread only. The reading is done on workers.
+// Deterministic thread only. The reading is done on workers, within the budget for background work.
 #pragma once
 
 #include <map>
 #include <memory>
 
-#include "core/cluster/api/node_options.h"
+#include "core/cluster/control/context.h"
 #include "core/cluster/replica/group_table.h"
 #include "core/cluster/replica/kv_guard.h"
 #include "core/cluster/scrub/throttle.h"
@@ -27,8 +27,12 @@ uint64_t RateAfter(uint64_t bytes_per_second, uint32_t interruptions);
 
 class Digests {
  public:
-  Digests(const NodeOptions& options, env::Env& env, KvGuard& engine, const GroupTable& groups)
-      : options_(options), env_(env), engine_(engine), groups_(groups) {}
+  Digests(const control::Context& context, KvGuard& engine, const GroupTable& groups)
+      : options_(context.options),
+        env_(context.env),
+        budget_(context.background),
+        engine_(engine),
+        groups_(groups) {}
 
   // Replaces the group's digest. The state is captured when the replica reaches `index`.
   void Capture(ShardId group, uint64_t round, LogIndex index);
@@ -61,10 +65,12 @@ class Digests {
   std::shared_ptr<Job> Find(ShardId group, uint64_t round) const;
   void OnWrite(ShardId group, LogIndex index);
   void Step(const std::weak_ptr<Job>& weak);
+  void RunStep(const std::weak_ptr<Job>& weak, Instant admitted);
   void OnStepped(const std::weak_ptr<Job>& weak);
 
   const NodeOptions& options_;
   env::Env& env_;
+  BackgroundBudget& budget_;
   KvGuard& engine_;
   const GroupTable& groups_;
   std::map<ShardId, std::shared_ptr<Job>> jobs_;

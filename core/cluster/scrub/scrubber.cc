@@ -49,7 +49,7 @@ Scrubber::Scrubber(const control::Context& context, KvGuard& engine, Roster& ros
       roster_(roster),
       presence_(presence),
       groups_(groups),
-      digests_(context.options, context.env, engine, groups),
+      digests_(context, engine, groups),
       quarantine_(context, presence, groups) {}
 
 // ---- start -----------------------------------------------------------------
@@ -190,7 +190,7 @@ void Scrubber::VerifyFiles(uint64_t bytes_per_second, Roster::Saved then) {
   Publish(nullptr);
   env_.kv.Verify({bytes_per_second}, [this, bytes_per_second, request = record_.request(),
                                       then = std::move(then)](const absl::Status& status) mutable {
-    Spawn(VerifyCacheBlocks(&env_, bytes_per_second),
+    Spawn(VerifyCacheBlocks(&env_, &context_.background, bytes_per_second),
           [this, request, status, then = std::move(then)](uint64_t) mutable {
             OnVerified(status, request);
             Publish(std::move(then));

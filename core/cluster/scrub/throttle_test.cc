@@ -1,4 +1,4 @@
-// Goal: a scrub keeps to its rate, and slows down within its limit while the node applies writes.
+// Goal: a scrub keeps to its rate.
 #include "core/cluster/scrub/throttle.h"
 
 #include <gtest/gtest.h>
@@ -8,9 +8,8 @@ namespace {
 
 class ThrottleTest : public ::testing::Test {
  protected:
-  // The pause after a step that is worth 10 ms, in a second with so many entries.
-  int64_t PauseMs(int entries, uint64_t bytes_per_second = 1000) {
-    for (int i = 0; i < entries; ++i) throttle_.NoteAppliedEntry();
+  // The pause after a step that is worth 10 ms, a second after the previous one.
+  int64_t PauseMs(uint64_t bytes_per_second = 1000) {
     now_ = now_ + Duration::Seconds(1);
     return throttle_.AfterStep(10, bytes_per_second, now_).milliseconds();
   }
@@ -19,19 +18,12 @@ class ThrottleTest : public ::testing::Test {
   Instant now_;
 };
 
-TEST_F(ThrottleTest, ThePauseFollowsTheRateOfWrites) {
-  EXPECT_EQ(PauseMs(199), 10);
-  EXPECT_EQ(PauseMs(200), 20);
-  EXPECT_EQ(PauseMs(100'000), 60);
-  EXPECT_EQ(PauseMs(0), 10);
-}
-
 TEST_F(ThrottleTest, ConcurrentDigestsShareTheRate) {
-  EXPECT_EQ(PauseMs(0), 10);
+  EXPECT_EQ(PauseMs(), 10);
   EXPECT_EQ(throttle_.AfterStep(10, 1000, now_).milliseconds(), 20);
 }
 
-TEST_F(ThrottleTest, WithoutALimitThereIsNoPause) { EXPECT_EQ(PauseMs(100'000, 0), 0); }
+TEST_F(ThrottleTest, WithoutALimitThereIsNoPause) { EXPECT_EQ(PauseMs(0), 0); }
 
 }  // namespace
 }  // namespace graphdb::cluster::scrub

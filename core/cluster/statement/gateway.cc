@@ -205,6 +205,7 @@ void Gateway::Commit(v1::ClientRequest request, Reply reply) {
 }
 
 void Gateway::RunBatch(v1::ClientRequest request, Origin origin) {
+  ++requests_;
   auto client = ClientOf(request, !txn::OnlyReads(request.batch()), std::move(origin.reply),
                          std::move(origin.backlog));
   client.forwarded_as = std::move(origin.forwarded_as);
@@ -259,6 +260,7 @@ statement::Query Gateway::Admit(statement::Statement& statement, v1::ClientReque
 
 void Gateway::RunStatement(v1::ClientRequest request, Origin origin) {
   PlanOr plan = plans_.Of(request.query());
+  if (plan.ok() && !(*plan)->is_system()) ++requests_;
   auto client = ClientOf(request, plan.ok() && (*plan)->is_write(), std::move(origin.reply),
                          std::move(origin.backlog));
   client.user = std::move(origin.user);

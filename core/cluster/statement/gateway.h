@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/cluster/api/client_call.h"
 #include "core/cluster/api/node_options.h"
@@ -76,6 +77,8 @@ class Gateway {
   void Tick();
   std::shared_ptr<const graph::Catalog> catalog() const { return plans_.SharedCatalog(); }
   size_t running() const;
+  // Returns how many batches and statements on the graph have begun since the last call.
+  uint64_t TakeRequests() { return std::exchange(requests_, 0); }
   size_t open_transactions() const;
   // Without those of the read cache.
   WorkStats work() const;
@@ -111,6 +114,7 @@ class Gateway {
   std::unique_ptr<read_cache::ImageClient> images_;
   std::unique_ptr<statement::WriteForwarder> forwarder_;
   uint64_t statements_ = 0;
+  uint64_t requests_ = 0;
   StatementListener statement_listener_;  // may be null
 };
 

@@ -275,7 +275,8 @@ class CopyingNode final : public RouterHost, private StandingEnv {
   raft::GroupBeats beats_;
   GroupHost host_{options_, ports_, link_, raft_log_, beats_, kOnlyShard, ReplicaId(1)};
   NoGroups groups_;
-  Admin admin_{options_, ports_, identity_, router_, groups_};
+  BackgroundBudget background_{ports_};
+  Admin admin_{{options_, ports_, identity_, router_, groups_, background_}};
   std::unique_ptr<SnapshotSender> sender_;
 };
 

@@ -11,21 +11,12 @@
 namespace graphdb::txn {
 namespace {
 
-// `collect_entries_max` is the allowance for one period. An ordinary step uses this part of it.
-constexpr uint64_t kCollectStepsPerPeriod = 8;
-// A step that has to keep up with large transactions uses at most this many times as much.
-constexpr uint64_t kCollectStepPeriodsMax = 16;
+// An ordinary step handles this part of `collect_entries_max`.
+constexpr uint64_t kCollectStepDivisor = 8;
+// A step that has to keep up with large transactions handles at most this multiple of it.
+constexpr uint64_t kCollectStepFactorMax = 16;
 // The collector may be this many times as fast as the writers.
 constexpr uint64_t kCollectLead = 2;
-
-// All shards of a node share one event loop, so they divide the allowance by their slots.
-int64_t ShareOf(int64_t allowance, const storage::SlotSet& slots) {
-  int64_t owned = 0;
-  for (const storage::SlotRange& range : slots.ranges()) {
-    owned += range.last.value() - range.first.value() + 1;
-  }
-  return std::max<int64_t>(1, allowance * owned / int64_t{kSlotCount});
-}
 
 }  // namespace
 
@@ -58,12 +49,14 @@ bool Collector::IsIdle() const {
   return replica_.state().collect_due == Timestamp() && !replica_.state().walking;
 }
 
-void Collector::OnPeriod(bool busy) {
+CollectorState Collector::state() const {
+  if (waits_for_turn_) return CollectorState::kWaiting;
+  return proposals_.Contains(proposal_) ? CollectorState::kWorking : CollectorState::kIdle;
+}
+
+void Collector::OnPeriod() {
   NoteSchema();
-  // An allowance is saved up only while there is a backlog, and a debt lasts for one period.
-  if (!IsDue() || !busy || allowance_ < 0) allowance_ = 0;
-  busy_ = busy;
-  allowance_ += ShareOf(replica_.options().collect_entries_max, replica_.state().slots);
+  allowance_ = std::min(allowance_, std::exchange(earned_in_period_, 0));
   Propose();
 }
 
@@ -75,23 +68,27 @@ void Collector::OnApplied(const shard::ApplyResult& result) {
   }
   NoteSchema();
   if (result.kind == v1::ShardCommand::kCollect) {
-    allowance_ -= static_cast<int64_t>(result.collect_cost);
+    allowance_ -= std::min<uint64_t>(allowance_, result.collect_cost);
   } else if (result.queued > 0) {
-    busy_ = true;
-    allowance_ += static_cast<int64_t>(kCollectLead * result.queued);
-    if (IsWorking()) queued_during_step_ += result.queued;
+    allowance_ += kCollectLead * result.queued;
+    earned_in_period_ += kCollectLead * result.queued;
+    if (proposals_.Contains(proposal_)) queued_during_step_ += result.queued;
   }
   Propose();
 }
 
-void Collector::Propose() {
-  if (!IsDue() || IsWorking() || WaitsForPart()) return;
+void Collector::Propose(bool has_turn) {
+  waits_for_turn_ = false;
+  if (!IsDue() || proposals_.Contains(proposal_) || WaitsForPart()) return;
   uint64_t entries = replica_.options().collect_entries_max;
   if (HasQueue()) {
-    if (busy_ && allowance_ <= 0) return;
+    const auto& is_limited = replica_.options().limits_background;
+    const bool is_paid = allowance_ >= std::max<uint64_t>(entries / kCollectStepDivisor, 1);
+    waits_for_turn_ = !has_turn && !is_paid && is_limited != nullptr && is_limited();
+    if (waits_for_turn_) return;
     entries = std::clamp(kCollectLead * std::exchange(queued_during_step_, 0),
-                         std::max<uint64_t>(entries / kCollectStepsPerPeriod, 1),
-                         std::min<uint64_t>(entries * kCollectStepPeriodsMax, UINT32_MAX));
+                         std::max<uint64_t>(entries / kCollectStepDivisor, 1),
+                         std::min<uint64_t>(entries * kCollectStepFactorMax, UINT32_MAX));
   }
   v1::ShardCommand command;
   command.mutable_collect()->set_after_key(replica_.state().collect_after);

@@ -1,9 +1,10 @@
 // Collector: proposes the steps that remove a shard's garbage, and paces them (rule L5, ADR 0105).
 //
-// One step is in the log at a time. While clients use the shard, the steps have an allowance that
-// grows with time and twice as fast as garbage is queued. Otherwise they follow each other at once.
-// The allowance also grows while an open part of an index holds the steps back. A walk waits while
-// unique keys are being built, because each batch of them makes it begin again.
+// One step is in the log at a time. While the node limits its background work (rule W6), a step
+// waits for its turn, unless the shard's writers have paid for it: each key that they queue lets
+// the collector handle two, so it keeps up with them under any load. That allowance lasts until the
+// end of the next period. A walk waits while unique keys are being built, because each batch of
+// them makes it begin again.
 //
 // Deterministic thread only.
 #pragma once
@@ -20,11 +21,12 @@ class Collector {
   Collector(const LocalReplica& replica, Proposals& proposals)
       : replica_(replica), proposals_(proposals) {}
 
-  // Called once in each janitor period. `busy`: the shard has served clients since the last one.
-  void OnPeriod(bool busy);
+  // Called once in each janitor period.
+  void OnPeriod();
   void OnApplied(const shard::ApplyResult& result);
-  // Whether a step is in the log. Otherwise there is no work or no allowance.
-  bool IsWorking() const { return proposals_.Contains(proposal_); }
+  // Proposes one step whatever the allowance is, if there is work.
+  void TakeTurn() { Propose(/*has_turn=*/true); }
+  CollectorState state() const;
   // Whether nothing is left to collect at any floor.
   bool IsIdle() const;
 
@@ -34,16 +36,17 @@ class Collector {
   bool IsDue() const;
   bool WaitsForPart() const;
   void NoteSchema();
-  void Propose();
+  void Propose(bool has_turn = false);
 
   const LocalReplica& replica_;
   Proposals& proposals_;
   uint64_t proposal_ = 0;  // the last one
-  bool busy_ = true;
+  bool waits_for_turn_ = false;
   bool building_keys_ = false;
   uint64_t schema_revision_ = 0;  // that `building_keys_` is of
-  // Both count items of the queue.
-  int64_t allowance_ = 0;
+  // These count items of the queue.
+  uint64_t allowance_ = 0;
+  uint64_t earned_in_period_ = 0;
   uint64_t queued_during_step_ = 0;
 };
 

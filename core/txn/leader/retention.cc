@@ -48,8 +48,7 @@ void Retention::BeginPeriod() {
 
 void Retention::EndPeriod() {
   if (periods_ % kFloorPeriods == 0) ProposeFloors();
-  // Every read and commit shows the leader a new timestamp.
-  collector_.OnPeriod(/*busy=*/clock_.Ago(1) != clock_.newest());
+  collector_.OnPeriod();
 }
 
 void Retention::KeepAlive(Timestamp start_ts) {

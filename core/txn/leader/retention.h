@@ -32,7 +32,8 @@ class Retention {
   void OnApplied(const shard::ApplyResult& result);
   // Whether nothing is left to drop or collect.
   bool IsIdle() const;
-  bool IsCollecting() const { return collector_.IsWorking(); }
+  Collector& collector() { return collector_; }
+  const Collector& collector() const { return collector_; }
   void Describe(v1::CollectionStats* stats) const;
 
  private:

@@ -104,8 +104,8 @@ v1::CollectionStats ShardLeader::collection() const {
   return stats;
 }
 
-bool ShardLeader::collecting() const {
-  return leading() && impl_->leadership->retention().IsCollecting();
+CollectorState ShardLeader::collector() const {
+  return leading() ? impl_->leadership->retention().collector().state() : CollectorState::kIdle;
 }
 
 std::optional<Timestamp> ShardLeader::commit_floor() const {

@@ -99,6 +99,8 @@ struct ShardLeaderOptions {
   // Returns the highest read floor that history.retention allows. Null: any.
   std::function<Timestamp()> read_floor_max = nullptr;
   uint32_t collect_entries_max = 2'000;  // see core/txn/leader/collector.h
+  // While it returns true, the collector waits for MayCollect before most steps. Null: never.
+  std::function<bool()> limits_background = nullptr;
 
   size_t queue_max = 4096;               // requests waiting; more are answered SHARD_BUSY
   uint32_t commit_ts_attempts_max = 16;  // timestamps taken for one commit
@@ -154,6 +156,8 @@ struct ClusterVersion {
   uint32_t version = 0;
   bool without_garbage = false;  // as in v1::CopyState
 };
+// Answers CollectorState::kWaiting.
+struct MayCollect {};
 struct Timer {
   uint64_t id = 0;
 };
@@ -163,7 +167,7 @@ using ShardEvent =
     std::variant<shard_event::Request, shard_event::Applied, shard_event::ProposalLost,
                  shard_event::ReadIndexDone, shard_event::OracleReply, shard_event::PeerReply,
                  shard_event::BecameLeader, shard_event::LostLeadership,
-                 shard_event::ClusterVersion, shard_event::Timer>;
+                 shard_event::ClusterVersion, shard_event::MayCollect, shard_event::Timer>;
 
 namespace shard_effect {
 struct Reply {
@@ -221,6 +225,12 @@ struct LeaderMemory {
   const ShortLists* lists = nullptr;
 };
 
+enum class CollectorState : uint8_t {
+  kIdle,
+  kWaiting,  // for shard_event::MayCollect
+  kWorking,  // a step is in the log
+};
+
 class ShardLeader {
  public:
   // `engine` is the one the entries are applied to, `cache` what the host keeps
@@ -241,7 +251,7 @@ class ShardLeader {
   std::optional<Timestamp> commit_floor() const;
   LeaderMemory memory() const;
   v1::CollectionStats collection() const;
-  bool collecting() const;  // it leads, and a step of its collector is in the log
+  CollectorState collector() const;
 
  private:
   class Impl;

@@ -59,6 +59,7 @@ constexpr Entry kDrills[] = {
     {.drill = Drill::kBusy, .oracle = "degraded", .run = &DrillBusy},
     {.drill = Drill::kLostBeats, .oracle = "degraded", .run = &DrillLostBeats},
     {.drill = Drill::kOnlyBeats, .oracle = "degraded", .run = &DrillOnlyBeats},
+    {.drill = Drill::kBackground, .oracle = "background", .run = &DrillBackground},
 };
 
 // A link that was clogged may still hold a greeting, or a shard's report of its voters.

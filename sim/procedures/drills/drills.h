@@ -45,6 +45,7 @@ void DrillFreezes(Console& console);
 void DrillLostBeats(Console& console);
 void DrillOnlyBeats(Console& console);
 void DrillBusy(Console& console);
+void DrillBackground(Console& console);
 void DrillGray(Console& console);  // the other gray failures
 void DrillNodeCopy(Console& console);
 void DrillExec(Console& console);

@@ -174,7 +174,8 @@ class ScriptedNode final : cluster::RouterHost,
   env::Env env_{clock_, scheduler_, *this, disk_, engine, random_, *this, *this, this};
   cluster::PeerLink link_{env_, identity, *this};
   cluster::Router router_{options, env_, link_, *this};
-  const cluster::control::Context context_{options, env_, identity, router_, *this};
+  cluster::BackgroundBudget background_{env_};
+  const cluster::control::Context context_{options, env_, identity, router_, *this, background_};
   const storage::AdjacencyCache adjacency_{0};
   mutable std::string announced_;
   uint64_t failing_in_ = 0;                  // requests
