@@ -143,6 +143,9 @@ class KvEngine : public KvReader {
   // Compactions and verifications with a rate may use this share of one processor, unless that
   // would stall the engine. 0 means no limit, as at the start.
   virtual void LimitBackgroundWork(uint32_t percent) {}
+  // While `avoid` is set, a read on the deterministic thread that would wait for the disk fails
+  // with kCancelled, which is no damage. Returns whether one has failed since the previous call.
+  virtual bool AvoidDisk(bool avoid) const { return false; }
   // Null if the engine can only Write.
   virtual std::unique_ptr<SortedLoad> NewLoad() { return nullptr; }
   // Adds the entries of a load of this engine as a batch would, by the time of `done`. A crash may

@@ -9,6 +9,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/env/failed_reader.h"
+#include "core/env/memory_only.h"
 
 namespace graphdb::storage {
 namespace {
@@ -19,6 +20,14 @@ using Kind = env::KvBatch::Kind;
 constexpr size_t kBatchesPerTableMin = 4;
 
 size_t BytesOf(const Op& op) { return op.key.size() + op.value.size(); }
+
+absl::StatusOr<bool> MayHold(const env::KvEngine& engine, absl::string_view key) {
+  env::MemoryOnly memory(engine);
+  const absl::StatusOr<std::optional<std::string>> stored = engine.Get(key);
+  if (memory.End()) return !GRAPHDB_MUTANT("rule-L11.refusal-is-no-absence");
+  GRAPHDB_RETURN_IF_ERROR(stored.status());
+  return stored->has_value();
+}
 
 }  // namespace
 
@@ -240,8 +249,8 @@ absl::Status WriteBackTable::WriteCollected() {
       continue;
     }
     if (entry.began_with_put) {
-      GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> stored, engine_.Get(key));
-      if (!stored.has_value() || GRAPHDB_MUTANT("rule-L10.deletes-stored")) {
+      GRAPHDB_ASSIGN_OR_RETURN(const bool stored, MayHold(engine_, key));
+      if (!stored || GRAPHDB_MUTANT("rule-L10.deletes-stored")) {
         GRAPHDB_COVER("storage.write_cancelled");
         continue;
       }

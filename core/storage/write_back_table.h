@@ -65,6 +65,7 @@ class WriteBackTable final : public env::KvEngine {
   }
   bool Stalled() const override { return engine_.Stalled(); }
   void LimitBackgroundWork(uint32_t percent) override { engine_.LimitBackgroundWork(percent); }
+  bool AvoidDisk(bool avoid) const override { return engine_.AvoidDisk(avoid); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
     return engine_.NewSorter(memory_bytes);

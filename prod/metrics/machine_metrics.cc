@@ -48,6 +48,9 @@ std::string MachineMetrics::Text(const MachineSample& sample) const {
   counter("graphdb_rocksdb_compactions_total", "Completed compactions", sample.compactions);
   counter("graphdb_rocksdb_stalls_total", "Times that RocksDB began to delay or stop writes",
           sample.stalls);
+  counter("graphdb_rocksdb_deferred_reads_total",
+          "Reads and log entries that the event loop left to a worker because they needed the disk",
+          sample.deferred_reads);
   for (const auto& [key, seconds] : sample.certificates_expire) {
     out.Add("graphdb_certificate_expiry_timestamp_seconds", "When the certificate in use expires",
             prometheus::MetricType::Gauge, {{"key", key}}, static_cast<double>(seconds));

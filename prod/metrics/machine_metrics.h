@@ -26,6 +26,7 @@ struct MachineSample {
   uint64_t running_compactions = 0;
   uint64_t compactions = 0;
   uint64_t stalls = 0;
+  uint64_t deferred_reads = 0;
   std::map<std::string, int64_t> certificates_expire;  // config key to Unix seconds
 };
 

@@ -12,6 +12,7 @@
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <functional>
 #include <system_error>
@@ -35,6 +36,7 @@
 #include "prod/rocks/info_log.h"
 #include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/manifest_guard.h"
+#include "prod/rocks/nowait_files.h"
 #include "prod/rocks/read_watch.h"
 #include "prod/rocks/rocks_common.h"
 #include "prod/rocks/stall_watch.h"
@@ -242,6 +244,7 @@ bool IsUnreadableTable(absl::string_view text) {
 absl::Status ToStatus(const rocksdb::Status& status) {
   if (status.ok()) return absl::OkStatus();
   const std::string text = absl::StrCat("engine: ", status.ToString());
+  if (IsRefusedDiskRead(status)) return absl::CancelledError(text);
   if (status.IsCorruption() || IsUnreadableTable(text)) return absl::DataLossError(text);
   if (status.IsNotFound()) return absl::NotFoundError(text);
   if (status.IsInvalidArgument()) return absl::InvalidArgumentError(text);
@@ -369,7 +372,9 @@ struct RocksKv::Impl {
   }
 
   Post post;
+  std::unique_ptr<rocksdb::Env> nowait_env;
   std::unique_ptr<rocksdb::Env> env;
+  std::atomic<uint64_t> deferred_reads = 0;
   ManifestGuard manifest;
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
@@ -395,7 +400,8 @@ struct RocksKv::Impl {
 absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   auto impl = std::make_unique<Impl>();
   impl->table_options = EngineOptions(options);  // without `env`, because a load may outlive it
-  impl->env = NewWatchedEnv(options.env);
+  impl->nowait_env = NewNowaitEnv(options.env);
+  impl->env = NewWatchedEnv(impl->nowait_env.get());
   rocksdb::Env* const env = impl->env.get();
   GRAPHDB_RETURN_IF_ERROR(CheckFormat(env, options.folder));
   GRAPHDB_RETURN_IF_ERROR(ManifestGuard::Check(*env, options.folder));
@@ -504,6 +510,7 @@ RocksKv::Statistics RocksKv::statistics() const {
   std::string files;
   db.GetProperty(Properties::kNumFilesAtLevelPrefix + "0", &files);
   if (!absl::SimpleAtoi(files, &out.level0_files)) out.level0_files = 0;
+  out.deferred_reads = impl_->deferred_reads.load(std::memory_order_relaxed);
   if (impl_->stalls == nullptr) return out;
   out.compactions = impl_->stalls->compactions();
   out.stalls = impl_->stalls->stalls();
@@ -553,6 +560,12 @@ bool RocksKv::Stalled() const {
 }
 
 void RocksKv::LimitBackgroundWork(uint32_t percent) { impl_->pacer->SetShare(percent); }
+
+bool RocksKv::AvoidDisk(bool avoid) const {
+  if (!AvoidDiskOnThisThread(avoid)) return false;
+  impl_->deferred_reads.fetch_add(1, std::memory_order_relaxed);
+  return true;
+}
 
 void RocksKv::SetDurableListener(DurableListener listener) {
   impl_->tokens->listener = std::move(listener);

@@ -68,6 +68,7 @@ class RocksKv : public env::KvEngine {
   void SetDurableListener(DurableListener listener) override;
   bool Stalled() const override;
   void LimitBackgroundWork(uint32_t percent) override;
+  bool AvoidDisk(bool avoid) const override;
   std::unique_ptr<env::SortedLoad> NewLoad() override;
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;
@@ -91,6 +92,7 @@ class RocksKv : public env::KvEngine {
     uint64_t running_compactions = 0;
     uint64_t compactions = 0;  // since Open, as `stalls`; both need Options::reports_stalls
     uint64_t stalls = 0;
+    uint64_t deferred_reads = 0;  // times that AvoidDisk has returned true
   };
   // Any thread.
   Statistics statistics() const;

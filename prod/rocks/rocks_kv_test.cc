@@ -2,11 +2,15 @@
 // and the agreement with the model: sim/rocks_lane.
 #include "prod/rocks/rocks_kv.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <rocksdb/env.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <condition_variable>
 #include <cstdlib>
@@ -92,6 +96,64 @@ class RocksKvTest : public ::testing::Test {
   std::map<ShardId, LogIndex> durable_;
   std::unique_ptr<RocksKv> kv_;
 };
+
+// Returns false if the file system keeps the pages, or cannot tell whether it has them.
+bool EvictTableFiles(const std::string& folder) {
+  bool evicted = true;
+  for (const auto& entry : std::filesystem::directory_iterator(folder)) {
+    if (entry.path().extension() != ".sst") continue;
+    const int file = ::open(entry.path().c_str(), O_RDONLY | O_CLOEXEC);
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_RANDOM);
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    char byte = 0;
+    const iovec target{&byte, 1};
+    evicted = evicted && ::preadv2(file, &target, 1, 0, RWF_NOWAIT) < 0 && errno == EAGAIN;
+    ::close(file);
+  }
+  return evicted;
+}
+
+TEST_F(RocksKvTest, AReadThatAvoidsTheDiskIsRefusedUntilItsBlockIsInMemory) {
+  constexpr int kKeys = 20'000;
+  const auto key = [](int number) { return "key" + std::to_string(100'000 + number); };
+  ASSERT_TRUE(Open().ok());
+  Random random(1);
+  for (int number = 0; number < kKeys; ++number) {
+    std::string value;
+    while (value.size() < 400) value += std::to_string(random.Below(UINT64_MAX));
+    ASSERT_TRUE(Put(1, number + 1, key(number), value).ok());
+  }
+  ASSERT_TRUE(Flush().ok());
+  kv_.reset();
+  ASSERT_TRUE(Open().ok());
+  if (!EvictTableFiles(folder_)) GTEST_SKIP() << "skipped: the file system has no RWF_NOWAIT";
+
+  // A refused read starts to load its block, and a fast disk may finish before the call returns.
+  int refusals = 0;
+  for (int number = 1'000; number < kKeys; number += 1'000) {
+    kv_->AvoidDisk(true);
+    const absl::Status status = kv_->Get(key(number)).status();
+    const bool refused = kv_->AvoidDisk(false);
+    EXPECT_EQ(status.code(), refused ? absl::StatusCode::kCancelled : absl::StatusCode::kOk);
+    refusals += refused ? 1 : 0;
+    ASSERT_TRUE(kv_->Snapshot()->Get(key(number)).value().has_value());
+    kv_->AvoidDisk(true);
+    EXPECT_TRUE(kv_->Get(key(number)).value().has_value());
+    EXPECT_FALSE(kv_->AvoidDisk(false));
+  }
+  EXPECT_GT(refusals, 0);
+  EXPECT_EQ(kv_->statistics().deferred_reads, static_cast<uint64_t>(refusals));
+
+  for (const bool avoid : {true, false}) {
+    kv_->AvoidDisk(avoid);
+    int found = 0;
+    const auto it = kv_->Iterate("", "z");
+    for (; it->Valid(); it->Next()) ASSERT_EQ(it->key(), key(found++));
+    const bool refused = kv_->AvoidDisk(false);
+    EXPECT_EQ(absl::IsCancelled(it->status()), refused);
+    EXPECT_TRUE(found == kKeys || (refused && avoid));
+  }
+}
 
 TEST_F(RocksKvTest, BatchesSnapshotsAndBoundsAreAsThePortSays) {
   ASSERT_TRUE(Open().ok());

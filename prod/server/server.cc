@@ -354,6 +354,7 @@ MachineSample Server::Impl::LookAtMachine() {
           .running_compactions = engine.running_compactions,
           .compactions = engine.compactions,
           .stalls = engine.stalls,
+          .deferred_reads = engine.deferred_reads,
           .certificates_expire = CertificatesExpire(tls->Get())};
 }
 

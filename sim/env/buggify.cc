@@ -51,6 +51,7 @@ constexpr const char* kSites[] = {
     "statement.write_not_forwarded",
     "storage.adjacency_cleared",
     "storage.adjacency_forgotten",
+    "storage.block_on_disk",
     "txn.answer_lost",
     "txn.busy",
     "txn.coarse_filters",

@@ -1,8 +1,29 @@
 #include "sim/env/engine_reads.h"
 
+#include <utility>
+
+#include "core/base/buggify.h"
+#include "core/base/check.h"
 #include "core/base/cover.h"
 
 namespace graphdb::sim {
+
+// Only one step is refused, so a reader that ignores the error goes on with a wrong result.
+bool EngineReads::AvoidDisk(bool avoid) {
+  constexpr uint64_t kDepths = 6;
+  GRAPHDB_CHECK(avoids_disk_ != avoid) << "scopes of MemoryOnly overlap";
+  avoids_disk_ = avoid;
+  steps_in_memory_ = 0;
+  if (avoid && !watching_ && GRAPHDB_BUGGIFY("storage.block_on_disk")) {
+    steps_in_memory_ = 1 + damage_.reads / kDepths % (uint64_t{1} << damage_.reads % kDepths);
+  }
+  return std::exchange(refused_, false);
+}
+
+absl::Status EngineReads::Refusal() {
+  refused_ = true;
+  return absl::CancelledError("engine: the block is not in memory");
+}
 
 // One draw for many reads: there are thousands of them in a second.
 bool EngineReads::FailsOnce() {

@@ -1,4 +1,5 @@
-// EngineReads: what a read of the modelled engine finds beside its data: damage.
+// EngineReads: what a read of the modelled engine finds beside its data: damage, or a block
+// that is not in memory.
 //
 // A read fails once, by a rate, and the next one is right; or it meets a stretch of keys
 // that can't be read any more, as in a file with a broken block. Both are kDataLoss.
@@ -41,16 +42,21 @@ class EngineReads {
 
   bool met_damage() const { return met_damage_; }
 
+  // As env::KvEngine::AvoidDisk.
+  bool AvoidDisk(bool avoid);
+
   // A read that looks for `key` begins.
   absl::Status Begin(absl::string_view key) {
     if (watching_) return absl::OkStatus();
     ++damage_.reads;
+    if (IsOnDisk()) return Refusal();
     const bool quiet = faults_.read_error_ppm == 0 && !scheduler_.loop().choices().replaying();
     if (quiet && damage_.last.empty()) return absl::OkStatus();
     return Look(key, /*begins=*/true);
   }
   // It comes to `key`.
   absl::Status Reach(absl::string_view key) {
+    if (!watching_ && IsOnDisk()) return Refusal();
     const bool sound = watching_ || damage_.last.empty();
     return sound ? absl::OkStatus() : Look(key, /*begins=*/false);
   }
@@ -58,6 +64,8 @@ class EngineReads {
  private:
   absl::Status Look(absl::string_view key, bool begins);
   bool FailsOnce();
+  bool IsOnDisk() { return steps_in_memory_ > 0 && --steps_in_memory_ == 0; }
+  absl::Status Refusal();
 
   SimScheduler& scheduler_;
   EngineDamage& damage_;
@@ -65,7 +73,10 @@ class EngineReads {
   const KvFaults& faults_;
   bool watching_ = false;
   bool met_damage_ = false;
-  uint64_t left_ = 0;  // until the next read that fails by the rate; 0: not drawn yet
+  bool avoids_disk_ = false;
+  bool refused_ = false;
+  uint64_t steps_in_memory_ = 0;  // including the one that is refused; 0: none is
+  uint64_t left_ = 0;             // until the next read that fails by the rate; 0: not drawn yet
 };
 
 }  // namespace graphdb::sim

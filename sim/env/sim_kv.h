@@ -87,6 +87,7 @@ class SimKv final : public SimEngine {
   void SetWatching(bool watching) const override { reads_->SetWatching(watching); }
   bool met_damage() const override { return reads_->met_damage(); }
   bool Stalled() const override { return stalled_; }
+  bool AvoidDisk(bool avoid) const override { return reads_->AvoidDisk(avoid); }
   bool written_while_stalled() const override { return written_while_stalled_; }
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,

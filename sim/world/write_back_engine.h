@@ -47,6 +47,7 @@ class WriteBackEngine final : public SimEngine {
   }
   bool Stalled() const override { return table_.Stalled(); }
   void LimitBackgroundWork(uint32_t percent) override { table_.LimitBackgroundWork(percent); }
+  bool AvoidDisk(bool avoid) const override { return table_.AvoidDisk(avoid); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return table_.NewLoad(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t bytes) override { return table_.NewSorter(bytes); }
   void Verify(env::KvVerification what, Done done) override {

@@ -36,10 +36,11 @@ class EntryLoad {
   Task<absl::StatusOr<std::string>> Run(StateMachine& machine, raft::Entry entry);
   // Makes all batches durable, and returns when the engine is not stalled.
   Task<absl::Status> Flush();
+  // Returns when the engine is not stalled.
+  Task<void> AwaitEngine();
 
  private:
   Task<absl::StatusOr<PreparedLoad>> Prepare(StateMachine& machine, const raft::Entry& entry);
-  Task<void> AwaitEngine();
   Completion<void> Sleep(Duration duration);
 
   env::Env& env_;

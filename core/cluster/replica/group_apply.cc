@@ -1,7 +1,9 @@
-// The applying side of GroupHost: committed entries, and the pause for one that has a load.
+// The applying side of GroupHost: committed entries, and the pause for one that has a load or
+// has to read the disk.
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/group_host.h"
@@ -28,25 +30,29 @@ void GroupHost::ApplyEntries(std::vector<raft::Entry> entries) {
     if (loading_) {
       behind_load_.push_back(std::move(entry));
     } else if (entry.kind == raft::EntryKind::kNormal && machine_->NeedsLoad(entry)) {
-      BeginLoad(std::move(entry));
+      PauseFor(&GroupHost::LoadAndApply, std::move(entry));
     } else {
       env::KvBatch batch;
-      const absl::Status status = FillBatch(entry, &batch);
-      if (!status.ok()) return Halt(status);
-      WriteApplied(entry, std::move(batch));
+      const absl::StatusOr<bool> filled = FillBatch(entry, &batch);
+      if (!filled.ok()) return Halt(filled.status());
+      if (*filled || GRAPHDB_MUTANT("rule-L11.discards-refused")) {
+        WriteApplied(entry, std::move(batch));
+      } else {
+        PauseFor(&GroupHost::PrefetchAndApply, std::move(entry));
+      }
       if (halted_) return;
     }
   }
 }
 
-absl::Status GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch) {
-  if (entry.kind == raft::EntryKind::kNormal) return machine_->Apply(entry, batch);
+absl::StatusOr<bool> GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch) {
+  if (entry.kind == raft::EntryKind::kNormal) return machine_->ApplyFromMemory(entry, batch);
   machine_->Advance(entry, batch);
   if (entry.kind == raft::EntryKind::kConfig) {
     GRAPHDB_ASSIGN_OR_RETURN(applied_.config, raft::DecodeConfig(entry.data));
     applied_.config.epoch = entry.index;
   }
-  return absl::OkStatus();
+  return true;
 }
 
 void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
@@ -80,12 +86,12 @@ void GroupHost::AnnounceValid(const raft::Entry& entry) {
   }
 }
 
-// The load starts in an event of its own, because it may end without waiting for anything.
-void GroupHost::BeginLoad(raft::Entry entry) {
+// `apply` starts in an event of its own, because it may end without waiting for anything.
+void GroupHost::PauseFor(SlowApply apply, raft::Entry entry) {
   GRAPHDB_CHECK_SIM(behind_load_.empty() && entry.index == applied_.index.Next());
   loading_ = true;
-  env_.scheduler.Post("group.load", [this, entry = std::move(entry)]() mutable {
-    Spawn(LoadAndApply(std::move(entry)), [this](const absl::Status& status) {
+  env_.scheduler.Post("group.load", [this, apply, entry = std::move(entry)]() mutable {
+    Spawn((this->*apply)(std::move(entry)), [this](const absl::Status& status) {
       if (halted_) return;
       if (!status.ok()) return Halt(status);
       loading_ = false;
@@ -103,6 +109,18 @@ Task<absl::Status> GroupHost::LoadAndApply(raft::Entry entry) {
   env::KvBatch batch;
   GRAPHDB_CO_RETURN_IF_ERROR(machine_->ApplyLoaded(entry, note, &batch));
   batch.Delete(LoadingRecordKey(group_));
+  PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
+  co_return absl::OkStatus();
+}
+
+// If the blocks have left the memory again, the loop waits for them, so the entry always ends.
+Task<absl::Status> GroupHost::PrefetchAndApply(raft::Entry entry) {
+  GRAPHDB_COVER("cluster.entry_prefetched");
+  co_await machine_->Prefetch(entry);
+  co_await load_.AwaitEngine();
+  if (halted_) co_return absl::OkStatus();
+  env::KvBatch batch;
+  GRAPHDB_CO_RETURN_IF_ERROR(machine_->Apply(entry, &batch));
   PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
   co_return absl::OkStatus();
 }

@@ -16,8 +16,8 @@
 //   4. A replica that follows a deleted one on this node has that one's term and
 //      vote. It takes no snapshot from before the deletion, and votes for no
 //      candidate whose log ends before it (rule P3).
-//   5. While the load of an entry is prepared and ingested, no other entry is applied and no
-//      snapshot is installed (rule L8). Raft itself goes on.
+//   5. While the load of an entry is prepared and ingested, or its reads are prefetched, no other
+//      entry is applied and no snapshot is installed (rules L8, L11). Raft itself goes on.
 //
 // Deterministic thread only.
 #pragma once
@@ -157,10 +157,13 @@ class GroupHost {
   void Append(raft::LogBatch batch, raft::AppendDone done);
   void SendMessages(std::vector<raft::Message> messages);
   void ApplyEntries(std::vector<raft::Entry> entries);
-  absl::Status FillBatch(const raft::Entry& entry, env::KvBatch* batch);
+  // Returns false if the entry has to read the disk.
+  absl::StatusOr<bool> FillBatch(const raft::Entry& entry, env::KvBatch* batch);
   void WriteApplied(const raft::Entry& entry, env::KvBatch batch);
-  void BeginLoad(raft::Entry entry);
+  using SlowApply = Task<absl::Status> (GroupHost::*)(raft::Entry);
+  void PauseFor(SlowApply apply, raft::Entry entry);
   Task<absl::Status> LoadAndApply(raft::Entry entry);
+  Task<absl::Status> PrefetchAndApply(raft::Entry entry);
   // Calls `apply` as if from inside Pump, and then pumps.
   void PumpAfter(absl::FunctionRef<void()> apply);
   void ReleaseReads();

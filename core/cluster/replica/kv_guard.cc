@@ -10,7 +10,8 @@ namespace graphdb::cluster {
 namespace {
 
 void HaltIfFailed(env::Process& process, const absl::Status& status) {
-  if (status.ok() || GRAPHDB_MUTANT("storage.damage-is-absence")) return;
+  if (status.ok() || absl::IsCancelled(status) || GRAPHDB_MUTANT("storage.damage-is-absence"))
+    return;
   process.Halt(absl::Status(status.code(), absl::StrCat("the engine can't be read: ",
                                                         absl::string_view(status.message()))));
 }

@@ -12,7 +12,7 @@
 //   1. A read that fails halts the process before its caller hears of it; the
 //      caller gets the error, too, and what it does with it has no effect.
 //   2. Snapshots and iterators are guarded like the engine they come from.
-//   3. A verification that fails does not halt the process.
+//   3. Neither a verification that fails nor a read that AvoidDisk refuses halts the process.
 //
 // Deterministic thread only, except that a worker may read a snapshot.
 #pragma once
@@ -50,6 +50,7 @@ class KvGuard final : public env::KvEngine {
   }
   bool Stalled() const override { return engine_.Stalled(); }
   void LimitBackgroundWork(uint32_t percent) override { engine_.LimitBackgroundWork(percent); }
+  bool AvoidDisk(bool avoid) const override { return engine_.AvoidDisk(avoid); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override {

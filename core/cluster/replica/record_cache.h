@@ -49,6 +49,7 @@ class RecordCache final : public env::KvEngine {
   }
   bool Stalled() const override { return engine_.Stalled(); }
   void LimitBackgroundWork(uint32_t percent) override { engine_.LimitBackgroundWork(percent); }
+  bool AvoidDisk(bool avoid) const override { return engine_.AvoidDisk(avoid); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return engine_.NewLoad(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override {

@@ -14,6 +14,7 @@
 #include "core/cluster/topology/placement.h"
 #include "core/cypher/api/fragment.h"
 #include "core/env/loop_ref.h"
+#include "core/env/memory_only.h"
 #include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/shard/index/follow.h"
@@ -221,6 +222,11 @@ void ShardHost::Carry(txn::shard_effect::ReplyFromWorker&& effect) {
       });
 }
 
+void ShardHost::Carry(txn::shard_effect::Prefetch&& effect) {
+  env_.workers->Run(env::Workers::Lane::kRead, "shard.prefetch", std::move(effect.read),
+                    [this, id = effect.id] { Step(txn::shard_event::Prefetched{id}); });
+}
+
 void ShardHost::Carry(txn::shard_effect::Propose&& effect) {
   if (!group_.Propose(std::move(effect.bytes)).ok()) {
     Step(txn::shard_event::ProposalLost{effect.proposal});
@@ -258,10 +264,37 @@ void ShardHost::Carry(txn::shard_effect::SetTimer&& effect) {
 }
 
 absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
+  return TryApply(entry, /*memory_only=*/false, batch).status();
+}
+
+absl::StatusOr<bool> ShardHost::ApplyFromMemory(const raft::Entry& entry, env::KvBatch* batch) {
+  return TryApply(entry, /*memory_only=*/env_.workers != nullptr, batch);
+}
+
+// Applying is a function of the entry and the state, so a trial on a snapshot reads the same keys.
+Task<void> ShardHost::Prefetch(const raft::Entry& entry) {
+  const bool known_valid =
+      group_.verdicts().Take(entry.term, entry.index) == LeaderVerdicts::Use::kTrust;
+  Completion<bool> trial = env::OnWorker(
+      env_.workers, env::Workers::Lane::kRead, "shard.prefetch",
+      [machine = machine_, snapshot = env_.kv.Snapshot(), entry, known_valid] {
+        env::KvBatch unused;
+        return machine
+            .Apply(entry.term, entry.index, entry.data, *snapshot, &unused, nullptr, known_valid)
+            .ok();
+      });
+  (void)co_await trial;
+}
+
+absl::StatusOr<bool> ShardHost::TryApply(const raft::Entry& entry, bool memory_only,
+                                         env::KvBatch* batch) {
   const LeaderVerdicts::Use verdict = group_.verdicts().Take(entry.term, entry.index);
-  GRAPHDB_ASSIGN_OR_RETURN(
-      result_, machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_,
-                              /*known_valid=*/verdict == LeaderVerdicts::Use::kTrust));
+  env::MemoryOnly memory(env_.kv, memory_only);
+  absl::StatusOr<shard::ApplyResult> result =
+      machine_.Apply(entry.term, entry.index, entry.data, env_.kv, batch, &nodes_,
+                     /*known_valid=*/verdict == LeaderVerdicts::Use::kTrust);
+  if (memory.End()) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(result_, std::move(result));
   if (verdict == LeaderVerdicts::Use::kTrust) GRAPHDB_COVER("cluster.verdict_trusted");
   if (verdict != LeaderVerdicts::Use::kUnknown && !result_.valid) NoteDisagreement(entry);
   if (result_.valid || GRAPHDB_MUTANT("rule-T13.announces-only-valid")) group_.AnnounceValid(entry);
@@ -273,7 +306,7 @@ absl::Status ShardHost::Apply(const raft::Entry& entry, env::KvBatch* batch) {
   cache_.OnBatch(*batch);
   nodes_.OnBatch(*batch);
   leader_.OnBatch(*batch);
-  return absl::OkStatus();
+  return true;
 }
 
 // The replica keeps its own verdict, and the scrubber has the replicas compared.

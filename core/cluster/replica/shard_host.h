@@ -51,6 +51,8 @@ class ShardHost final : public StateMachine {
   void Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness = {});
 
   absl::Status Apply(const raft::Entry& entry, env::KvBatch* batch) override;
+  absl::StatusOr<bool> ApplyFromMemory(const raft::Entry& entry, env::KvBatch* batch) override;
+  Task<void> Prefetch(const raft::Entry& entry) override;
   void Advance(const raft::Entry& entry, env::KvBatch* batch) override;
   void Applied(const raft::Entry& entry) override;
   bool NeedsLoad(const raft::Entry& entry) override;
@@ -85,10 +87,12 @@ class ShardHost final : public StateMachine {
   Task<absl::StatusOr<PreparedLoad>> LoadRun(v1::IngestRun run);
   // Gets the collector its next step from the budget, and charges the one that has ended.
   void PaceCollector();
+  absl::StatusOr<bool> TryApply(const raft::Entry& entry, bool memory_only, env::KvBatch* batch);
   void NoteDisagreement(const raft::Entry& entry);
   void Step(txn::ShardEvent event);
   void Carry(txn::shard_effect::Reply&& effect);
   void Carry(txn::shard_effect::ReplyFromWorker&& effect);
+  void Carry(txn::shard_effect::Prefetch&& effect);
   void Carry(txn::shard_effect::Propose&& effect);
   void Carry(txn::shard_effect::ReadIndex&& effect);
   void Carry(txn::shard_effect::AskOracle&& effect);

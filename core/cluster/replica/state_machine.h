@@ -37,7 +37,16 @@ class StateMachine {
   // kNormal entries, in order, on every replica. An error stops the node: the
   // entry is of an unknown kind or the engine is damaged.
   virtual absl::Status Apply(const raft::Entry& entry, env::KvBatch* batch) = 0;
-  // The same for an entry of Raft's own (kNoop, kConfig).
+  // As Apply, but returns false and changes nothing except `batch` if the entry would wait for the
+  // disk. The group then applies nothing else until the host has called Prefetch and Apply.
+  virtual absl::StatusOr<bool> ApplyFromMemory(const raft::Entry& entry, env::KvBatch* batch) {
+    const absl::Status applied = Apply(entry, batch);
+    if (!applied.ok()) return applied;
+    return true;
+  }
+  // Brings what the entry reads into memory. `entry` outlives the task.
+  virtual Task<void> Prefetch(const raft::Entry& entry) { co_return; }
+  // The same as Apply for an entry of Raft's own (kNoop, kConfig).
   virtual void Advance(const raft::Entry& entry, env::KvBatch* batch) = 0;
   // The batch of this entry (of any kind) is written: answer who waits for it.
   virtual void Applied(const raft::Entry& entry) = 0;

@@ -77,6 +77,10 @@ void LeaderAudit::On(shard_effect::ReplyFromWorker& effect) {
   };
 }
 
+void LeaderAudit::On(const shard_effect::Prefetch& effect) const {
+  GRAPHDB_CHECK(unanswered_.contains(effect.id)) << "request " << effect.id << " does not wait";
+}
+
 // Rule T6: the home lets a record go only after every participant has resolved the transaction.
 void LeaderAudit::On(const shard_effect::Propose& effect) {
   NoteId(effect.proposal);

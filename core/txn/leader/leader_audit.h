@@ -35,6 +35,7 @@ class LeaderAudit {
   void On(const shard_effect::ReadIndex& effect) { NoteId(effect.id); }
   void On(const shard_effect::AskOracle& effect) { NoteId(effect.id); }
   void On(const shard_effect::SetTimer& effect) { NoteId(effect.id); }
+  void On(const shard_effect::Prefetch& effect) const;
   void NoteId(uint64_t id);
   // Returns the request if it is a read and there is a listener.
   std::optional<v1::ReadRequest> Close(uint64_t request);

@@ -41,6 +41,7 @@ class Leadership {
   void On(const shard_event::PeerReply& event);
   void On(const shard_event::ClusterVersion& event);
   void On(const shard_event::MayCollect&) { retention_.collector().TakeTurn(); }
+  void On(const shard_event::Prefetched& event) { reads_.OnPrefetched(event.id); }
   void On(const shard_event::Timer& event);
 
   const ReadFloor& floor() const { return floor_; }

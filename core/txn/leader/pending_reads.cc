@@ -1,6 +1,7 @@
 #include "core/txn/leader/pending_reads.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/env/memory_only.h"
 #include "core/shard/index/filter_intents.h"
 #include "core/shard/index/search.h"
 #include "core/shard/unique_keys.h"
@@ -183,7 +185,7 @@ void PendingReads::TryReads() {
 }
 
 // The node that a unique key names is known only when no intent is in the way of the key.
-absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(Read& read) const {
+absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(uint64_t id, Read& read) {
   const std::optional<v1::IndexState>& indexes = replica_.state().indexes;
   for (const std::string& key : read.keys) {
     if (!storage::IsUniqueKey(key) || !indexes.has_value()) continue;
@@ -202,12 +204,43 @@ absl::StatusOr<std::set<Timestamp>> PendingReads::FindBlockers(Read& read) const
         shard::AddMatchingWriter(replica_.Intents(), read.filters, earlier, &blockers));
   }
   if (read.unchanged_since != Timestamp()) return blockers;
-  if (!blockers.empty() || !std::exchange(read.names_holders, false)) return blockers;
-  GRAPHDB_ASSIGN_OR_RETURN(read.holders,
-                           shard::LocalHolders({replica_.engine(), replica_.options().nodes},
-                                               replica_.state().slots, read, read.ts));
+  if (!blockers.empty() || !read.names_holders) return blockers;
+  env::MemoryOnly memory(replica_.engine(), read.prefetch == Prefetch::kNone &&
+                                                replica_.options().take_snapshot != nullptr);
+  absl::StatusOr<std::vector<std::string>> holders = shard::LocalHolders(
+      {replica_.engine(), replica_.options().nodes}, replica_.state().slots, read, read.ts);
+  if (memory.End()) {
+    PrefetchHolders(id, read);
+    return blockers;
+  }
+  read.names_holders = false;
+  GRAPHDB_ASSIGN_OR_RETURN(read.holders, std::move(holders));
   if (read.holders.empty()) return blockers;
   return shard::BlockersOf(replica_.Intents(), read, read.ts);
+}
+
+// It also reads the holders, so that the answer needs no second visit to a worker.
+void PendingReads::PrefetchHolders(uint64_t id, Read& read) {
+  GRAPHDB_COVER("txn.holders_prefetched");
+  read.prefetch = Prefetch::kRunning;
+  shard::StoredRead keys;
+  keys.keys = read.keys;
+  const std::shared_ptr<const env::KvReader> snapshot = replica_.options().take_snapshot();
+  outbox_.Emit(shard_effect::Prefetch{
+      id, [snapshot, keys = std::move(keys), slots = replica_.state().slots, ts = read.ts] {
+        const auto holders = shard::LocalHolders({*snapshot, nullptr}, slots, keys, ts);
+        if (!holders.ok()) return;
+        storage::NodeReader nodes(*snapshot, nullptr);
+        for (const std::string& key : *holders) nodes.At(key, ts).IgnoreError();
+      }});
+}
+
+void PendingReads::OnPrefetched(uint64_t id) {
+  const auto read = reads_.find(id);
+  if (read == reads_.end()) return;
+  GRAPHDB_CHECK(read->second.prefetch == Prefetch::kRunning);
+  read->second.prefetch = Prefetch::kDone;
+  TryRead(id);
 }
 
 void PendingReads::TryRead(uint64_t id) {
@@ -215,6 +248,7 @@ void PendingReads::TryRead(uint64_t id) {
   if (found == reads_.end()) return;
   Read& read = found->second;
   if (!read.confirmed || read.index > replica_.applied() || !read.blockers.empty()) return;
+  if (read.prefetch == Prefetch::kRunning) return;
   if (read.copied) return ServeCopiedRead(id);
   if (RefusedByRole(id, read)) {
     reads_.erase(found);
@@ -224,7 +258,8 @@ void PendingReads::TryRead(uint64_t id) {
     GRAPHDB_COVER("txn.read_waits_for_pipeline");
     return;
   }
-  absl::StatusOr<std::set<Timestamp>> blockers = FindBlockers(read);
+  absl::StatusOr<std::set<Timestamp>> blockers = FindBlockers(id, read);
+  if (read.prefetch == Prefetch::kRunning) return;
   if (blockers.ok() && !blockers->empty() && !GRAPHDB_MUTANT("rule-T2.reader-waits")) {
     GRAPHDB_COVER("txn.read_waits_for_intent");
     BlockRead(id, *blockers);
@@ -276,7 +311,8 @@ void PendingReads::RefuseBlocked() {
     for (const auto& [id, read] : reads_) {
       unconfirmed += read.confirmed ? 0 : 1;
       GRAPHDB_CHECK(!read.confirmed || read.index > replica_.applied() || !read.blockers.empty() ||
-                    proposals_.HasCommitUpTo(read.after_proposal))
+                    proposals_.HasCommitUpTo(read.after_proposal) ||
+                    read.prefetch == Prefetch::kRunning)
           << "read " << id << " waits for nothing";
     }
     GRAPHDB_CHECK_EQ(unconfirmed, read_rounds_.size() + read_checks_.size() + held_reads_.size());

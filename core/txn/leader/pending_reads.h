@@ -1,5 +1,5 @@
-// PendingReads: reads that wait for the oracle, a ReadIndex round, the log or an intent (rules T2,
-// T3).
+// PendingReads: reads that wait for the oracle, a ReadIndex round, the log, an intent or the disk
+// (rules T2, T3, L11).
 //
 // Invariant: no read skips an undecided intent that it could have to see.
 //
@@ -36,6 +36,7 @@ class PendingReads {
   void Start(uint64_t id, const v1::ReadRequest& request, std::optional<LogIndex> read_index);
   void OnReadIndex(const shard_event::ReadIndexDone& event);
   void OnOracleReply(const shard_event::OracleReply& event);
+  void OnPrefetched(uint64_t id);
   // Continues the reads that commits have held back.
   void ConfirmHeld();
   // The released reads continue in the next call of TryReads.
@@ -56,19 +57,22 @@ class PendingReads {
   static constexpr uint32_t kBlockedPeriodsMax =
       2;  // Janitor periods that a read waits for intents.
 
+  enum class Prefetch : uint8_t { kNone, kRunning, kDone };
+
   struct Read : shard::StoredRead {
     Timestamp ts;
-    bool copied = false;           // As in ReadRequest.
-    uint32_t spares = 0;           // As in ReadRequest.
-    Timestamp election_mark;       // As in ReadRequest.
-    Timestamp unchanged_since;     // As in ReadRequest.
-    shard::NodeFilters filters;    // As in ReadRequest.
-    bool names_holders = false;    // It has unique keys, and `holders` is not filled in yet.
-    bool confirmed = false;        // Its ReadIndex round is done.
-    LogIndex index;                // The log must be applied up to here.
-    uint64_t after_proposal = 0;   // The last proposed commit that it must see.
-    std::set<Timestamp> blockers;  // The transactions whose intents it waits for.
-    uint32_t periods = 0;          // Janitor periods that it has waited for them.
+    bool copied = false;                  // As in ReadRequest.
+    uint32_t spares = 0;                  // As in ReadRequest.
+    Timestamp election_mark;              // As in ReadRequest.
+    Timestamp unchanged_since;            // As in ReadRequest.
+    shard::NodeFilters filters;           // As in ReadRequest.
+    bool names_holders = false;           // It has unique keys, and `holders` is not filled in yet.
+    bool confirmed = false;               // Its ReadIndex round is done.
+    LogIndex index;                       // The log must be applied up to here.
+    uint64_t after_proposal = 0;          // The last proposed commit that it must see.
+    std::set<Timestamp> blockers;         // The transactions whose intents it waits for.
+    uint32_t periods = 0;                 // Janitor periods that it has waited for them.
+    Prefetch prefetch = Prefetch::kNone;  // Of its unique keys.
   };
   // The newest read timestamp that a ReadIndex round, a witness or an election mark has covered.
   // The floor of any later leader starts above it (T3), so reads at or below it need no round.
@@ -82,7 +86,9 @@ class PendingReads {
   void RefuseTooOld(uint64_t id);
   void ConfirmRead(uint64_t id, std::optional<LogIndex> read_index = {});
   void TryRead(uint64_t id);
-  absl::StatusOr<std::set<Timestamp>> FindBlockers(Read& read) const;
+  // Starts a prefetch, and finds none, if the unique keys of the read are not in memory.
+  absl::StatusOr<std::set<Timestamp>> FindBlockers(uint64_t id, Read& read);
+  void PrefetchHolders(uint64_t id, Read& read);
   void BlockRead(uint64_t id, const std::set<Timestamp>& blockers);
   // Answers the read if this side of a live migration may not serve it.
   bool RefusedByRole(uint64_t id, const Read& read);

@@ -6,6 +6,7 @@
 
 #include "core/base/buggify.h"
 #include "core/base/cover.h"
+#include "core/env/memory_only.h"
 #include "core/storage/dead_spans.h"
 
 namespace graphdb::txn {
@@ -198,8 +199,13 @@ void AnswerRead(LocalReplica& replica, uint64_t id, shard::StoredRead read, Time
   }
   if (MayBeSmall(read, ts, options, replica.options().inline_read_steps)) {
     const MeteredReader metered(replica.engine(), replica.options().inline_read_steps);
+    env::MemoryOnly memory(replica.engine());
     absl::StatusOr<v1::ReadResponse> answer = shard::ReadStored(metered, read, ts, options);
-    if (!metered.exhausted()) return reply(std::move(answer));
+    if (memory.End()) {
+      GRAPHDB_COVER("txn.read_needs_disk");
+    } else if (!metered.exhausted()) {
+      return reply(std::move(answer));
+    }
   }
   GRAPHDB_COVER("txn.read_on_worker");
   const auto large = std::make_shared<LargeRead>(std::move(loan));

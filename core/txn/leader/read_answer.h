@@ -1,5 +1,5 @@
 // Answers a read that may be served: on the deterministic thread if that takes few steps of the
-// engine, and otherwise from a snapshot on a worker.
+// engine and no read of the disk, and otherwise from a snapshot on a worker.
 //
 // Deterministic thread only.
 #pragma once

@@ -158,6 +158,9 @@ struct ClusterVersion {
 };
 // Answers CollectorState::kWaiting.
 struct MayCollect {};
+struct Prefetched {
+  uint64_t id = 0;
+};
 struct Timer {
   uint64_t id = 0;
 };
@@ -167,7 +170,8 @@ using ShardEvent =
     std::variant<shard_event::Request, shard_event::Applied, shard_event::ProposalLost,
                  shard_event::ReadIndexDone, shard_event::OracleReply, shard_event::PeerReply,
                  shard_event::BecameLeader, shard_event::LostLeadership,
-                 shard_event::ClusterVersion, shard_event::MayCollect, shard_event::Timer>;
+                 shard_event::ClusterVersion, shard_event::MayCollect, shard_event::Prefetched,
+                 shard_event::Timer>;
 
 namespace shard_effect {
 struct Reply {
@@ -180,6 +184,11 @@ struct ReplyFromWorker {
   uint64_t id = 0;
   std::function<v1::ShardResponse()> compute;
   std::function<void()> finish;
+};
+// The host runs `read` on a worker, which brings its blocks into memory, and then steps Prefetched.
+struct Prefetch {
+  uint64_t id = 0;  // of the request that waits
+  std::function<void()> read;
 };
 struct Propose {
   uint64_t proposal = 0;
@@ -209,7 +218,7 @@ struct SetTimer {
 using ShardEffect =
     std::variant<shard_effect::Reply, shard_effect::Propose, shard_effect::ReadIndex,
                  shard_effect::AskOracle, shard_effect::SendToSlot, shard_effect::SetTimer,
-                 shard_effect::ReplyFromWorker>;
+                 shard_effect::ReplyFromWorker, shard_effect::Prefetch>;
 
 // What a leader keeps in memory, for the simulator's oracles.
 struct LeaderMemory {

@@ -217,6 +217,9 @@ void LocalShards::Carry(ShardId shard, txn::ShardEffect effect) {
   } else if (auto* work = std::get_if<shard_effect::ReplyFromWorker>(&effect)) {
     Answer(work->id, work->compute());
     work->finish();
+  } else if (auto* prefetch = std::get_if<shard_effect::Prefetch>(&effect)) {
+    prefetch->read();
+    StepSoon(shard, shard_event::Prefetched{prefetch->id});
   } else if (auto* propose = std::get_if<shard_effect::Propose>(&effect)) {
     After(kLogDelay, [this, shard, term = replica.term, command = std::move(propose->bytes)] {
       Apply(shard, term, command);
