@@ -30,7 +30,7 @@ class Grouping : public RowConsumer {
   }
 
   Task<absl::Status> Add(Columns& rows) override {
-    if (may_spill_ && !spills() && context_.ShouldSpill(bytes())) {
+    if (may_spill_ && !spills() && context_.ShouldSpill(bytes(), groups_->GrowthFor(rows.rows))) {
       std::unique_ptr<Spill> spill = co_await Spill::Begin(context_);
       if (spill != nullptr) {
         spilled_ =
@@ -49,6 +49,11 @@ class Grouping : public RowConsumer {
 
   std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const override {
     return std::make_unique<Grouping>(task, plan_, /*is_part=*/true);
+  }
+
+  bool HasRoomFor(const RowConsumer& part) const override {
+    const Groups& groups = *static_cast<const Grouping&>(part).groups_;
+    return !may_spill_ || !context_.ShouldSpill(bytes(), groups_->GrowthFor(groups));
   }
 
   Task<absl::Status> Join(RowConsumer& part) override {

@@ -28,7 +28,9 @@ class DistinctRows : public RowConsumer {
 
   // Leaves the rows that it has not seen before, unless it spills them.
   Task<absl::Status> DropSeen(Columns& rows) {
-    if (!spills() && context_.ShouldSpill(bytes())) spill_ = co_await Spill::Begin(context_);
+    if (!spills() && context_.ShouldSpill(bytes(), seen_.GrowthFor(rows.rows, seen_))) {
+      spill_ = co_await Spill::Begin(context_);
+    }
     if (spills()) co_return co_await SpillUnseen(rows);
     seen_.Insert(FirstColumns(rows, plan_.columns), rows.rows, &groups_, &first_rows_);
     GRAPHDB_CO_RETURN_IF_ERROR(seen_charge_.Reach(seen_.bytes()));

@@ -88,6 +88,17 @@ Picks AggregatingCall::FindUnseen(const AggregatedRows& rows) const {
   return unseen;
 }
 
+size_t AggregatingCall::GrowthFor(size_t rows) const {
+  return seen_.has_value() ? seen_->GrowthFor(rows, *seen_) : 0;
+}
+
+size_t AggregatingCall::GrowthFor(const AggregatingCall& part) const {
+  if (!seen_.has_value() || !part.seen_.has_value()) return 0;
+  size_t rows = 0;
+  for (const Fresh& fresh : part.deferred_) rows += fresh.groups.size();
+  return seen_->GrowthFor(rows, *part.seen_);
+}
+
 void AggregatingCall::ForgetSeen() {
   seen_.reset();
   seen_charge_.Clear();
@@ -141,6 +152,18 @@ size_t Groups::bytes() const {
   size_t total = charge_.bytes();
   for (const auto& call : calls_) total += call->bytes();
   return total;
+}
+
+size_t Groups::GrowthFor(size_t rows) const {
+  size_t growth = plan_.keys.empty() ? 0 : table_.GrowthFor(rows, table_);
+  for (const auto& call : calls_) growth += call->GrowthFor(rows);
+  return growth;
+}
+
+size_t Groups::GrowthFor(const Groups& part) const {
+  size_t growth = table_.GrowthFor(part.size(), part.table_);
+  for (size_t i = 0; i < calls_.size(); ++i) growth += calls_[i]->GrowthFor(*part.calls_[i]);
+  return growth;
 }
 
 Picks Groups::Find(KeyColumns keys, size_t rows) const {

@@ -38,6 +38,9 @@ class AggregatingCall {
   // Frees what only Add and FindUnseen need.
   void ForgetSeen();
   size_t bytes() const { return seen_charge_.bytes() + charge_.bytes(); }
+  // What its table of seen values may gain by so many rows, and by joining a part.
+  size_t GrowthFor(size_t rows) const;
+  size_t GrowthFor(const AggregatingCall& part) const;
 
  private:
   struct Fresh {
@@ -71,6 +74,9 @@ class Groups {
   absl::Status Give(size_t begin, size_t end, Columns* out);
   size_t size() const { return keys_.rows; }
   size_t bytes() const;
+  // What its tables may gain by Add, and by Join.
+  size_t GrowthFor(size_t rows) const;
+  size_t GrowthFor(const Groups& part) const;
 
   // For SpilledGroups, which assigns rows to groups itself.
   // A row that is in no group gets GroupTable::kNoGroup.

@@ -164,7 +164,8 @@ txn::AsyncOr<JoinTableRef> BuildJoinTable(ExecutionContext& context, const HashJ
       entries.emplace_back(groups[row], nodes.words().words[row]);
     GRAPHDB_CO_RETURN_IF_ERROR(
         charge.Reach(table->keys.bytes() + entries.size() * kJoinEntryBytes));
-    if (!plan.node_keys.empty() && context.ShouldSpill(charge.bytes())) co_return nullptr;
+    const size_t growth = table->keys.GrowthFor(nodes.size(), table->keys);
+    if (!plan.node_keys.empty() && context.ShouldSpill(charge.bytes(), growth)) co_return nullptr;
   }
   table->begins.resize(table->keys.size() + 1);
   for (const auto& [group, node] : entries) ++table->begins[group];

@@ -95,6 +95,8 @@ class RangeTask : public ParallelTask, private ExecutionHost {
     return absl::ResourceExhaustedError("only the statement itself can spill");
   }
 
+  const RowConsumer& part() const { return *part_; }
+
   // The memory of the part passes to `whole`, which charges for it.
   Task<absl::Status> JoinInto(RowConsumer& whole) {
     statement_.AddProfile(context_);
@@ -190,11 +192,12 @@ size_t TasksFor(const ExecutionContext& context, const ConsumerNode& plan, size_
   return std::min(rows, static_cast<size_t>(tasks) / 2 * 2);
 }
 
-// Returns false if it has added nothing, because a task has failed.
-txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& plan,
-                                 RowConsumer& consumer, const Wave& wave, size_t rows) {
+// Returns the number of rows that it has added from the beginning of the wave. That is 0 if a task
+// has failed.
+txn::AsyncOr<size_t> AddInParallel(ExecutionContext& context, const ConsumerNode& plan,
+                                   RowConsumer& consumer, const Wave& wave, size_t rows) {
   const size_t count = TasksFor(context, plan, rows);
-  if (count < 2 || consumer.spills()) co_return false;
+  if (count < 2 || consumer.spills()) co_return 0;
   absl::Status status = co_await BuildJoinTables(context, plan);
   std::vector<std::unique_ptr<RangeTask>> tasks;
   std::vector<ParallelTask*> steps;
@@ -208,14 +211,15 @@ txn::AsyncOr<bool> AddInParallel(ExecutionContext& context, const ConsumerNode& 
     GRAPHDB_COVER("query.tasks_failed");
     // This leaves the event loop before the tasks are freed, and ends a stopped statement.
     GRAPHDB_CO_RETURN_IF_ERROR(co_await context.Work(context.limits().yield_rows));
-    co_return false;
+    co_return 0;
   }
   GRAPHDB_COVER("query.ran_in_parallel");
-  for (std::unique_ptr<RangeTask>& task : tasks) {
-    GRAPHDB_CO_RETURN_IF_ERROR(co_await task->JoinInto(consumer));
-    task.reset();
+  for (size_t i = 0; i < count; ++i) {
+    if (!consumer.HasRoomFor(tasks[i]->part())) co_return rows* i / count;
+    GRAPHDB_CO_RETURN_IF_ERROR(co_await tasks[i]->JoinInto(consumer));
+    tasks[i].reset();
   }
-  co_return true;
+  co_return rows;
 }
 
 }  // namespace
@@ -240,11 +244,11 @@ Task<absl::Status> Consume(ExecutionContext& context, const ConsumerNode& plan,
       GRAPHDB_CO_RETURN_IF_ERROR(charge.Add(batch.MemoryBytes()));
       rows += wave.emplace_back(std::move(batch)).rows;
     }
-    GRAPHDB_CO_ASSIGN_OR_RETURN(const bool added,
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const size_t added,
                                 co_await AddInParallel(context, plan, consumer, wave, rows));
-    if (added) continue;
+    if (added > 0 && added == rows) continue;
     GRAPHDB_CO_RETURN_IF_ERROR(
-        co_await AddAll(OpenOnRange(context, plan, wave, 0, rows), consumer));
+        co_await AddAll(OpenOnRange(context, plan, wave, added, rows), consumer));
   }
   co_return absl::OkStatus();
 }

@@ -33,6 +33,8 @@ class RowConsumer {
   virtual bool spills() const = 0;
   // An empty consumer for the rows of one task.
   virtual std::unique_ptr<RowConsumer> NewPart(ExecutionContext& task) const = 0;
+  // If not, the consumer gets the rows of this part and of the later ones by Add.
+  virtual bool HasRoomFor(const RowConsumer& part) const { return true; }
   // As if the rows of a consumer that NewPart has made were added here.
   virtual Task<absl::Status> Join(RowConsumer& part) = 0;
 };

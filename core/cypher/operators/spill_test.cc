@@ -90,6 +90,32 @@ TEST_F(SpillTest, ParallelTasksGiveWayToASpill) {
   EXPECT_GT(tasks, 0);
 }
 
+// Hash tables grow in jumps, so a statement could fail at one limit and pass at a lower one.
+TEST_F(SpillTest, HashTablesSpillAtEveryLimit) {
+  ASSERT_TRUE(
+      RunQuery(graph_, "UNWIND range(1, 20000) AS i CREATE (:P {i: i, s: 'a user ' + i})").ok());
+  options_.image = *ImageOf(graph_.state, 10);
+  for (const uint32_t task_rows : {100u, 2'000u, 1'000'000u}) {
+    options_.prepare.limits.task_rows = options_.execute.limits.task_rows = task_rows;
+    int tasks = 0;
+    RunTasksInTurn(1, &tasks, &options_);
+    for (size_t limit = 256u << 10; limit < 2u << 20; limit += limit / 8) {
+      options_.execute.limits.memory_bytes_max = limit;
+      for (const auto& [rest, rows] : {
+               std::pair("RETURN count(DISTINCT p.s)", "[20000]"),
+               {"RETURN p.i % 2 AS k, count(DISTINCT p.s) ORDER BY k", "[0, 10000][1, 10000]"},
+               {"RETURN sum(DISTINCT p.i)", "[200010000]"},
+               {"WITH DISTINCT p.s AS s, p.i AS i RETURN sum(i)", "[200010000]"},
+               {"WITH p.s AS s, count(*) AS n RETURN sum(n)", "[20000]"},
+           }) {
+        MemorySpill space;
+        EXPECT_EQ(Run(absl::StrCat("MATCH (p:P) ", rest), &space), rows) << limit << " " << rest;
+      }
+    }
+    EXPECT_EQ(tasks > 0, task_rows < 20'000);
+  }
+}
+
 TEST_F(SpillTest, EveryKindOfValueKeepsItsOrderAndItsGroup) {
   ASSERT_TRUE(RunQuery(graph_, "CREATE (:A {x: [1]})-[:T {w: 'w'}]->(:B)-[:T]->()").ok());
   options_.parameters["bytes"] = Datum::OfBytes("b");

@@ -370,13 +370,14 @@ size_t ExecutionContext::MemoryAllowed() const {
   return std::min(most, memory_used_ + std::min(most, options_.spill->SpareMemory()));
 }
 
-// The other half is for a table that doubles with the next batch, and for the later operators.
-bool ExecutionContext::ShouldSpill(size_t own_bytes) const {
+// The other half is for the next batch and for the later operators.
+bool ExecutionContext::ShouldSpill(size_t own_bytes, size_t growth) const {
   if (options_.spill == nullptr || !spilled.refusal.ok()) return false;
   if (own_bytes >= kSpillBytes()) return true;
-  if (own_bytes < kSpillBytesMin) return false;
+  if (own_bytes + growth < kSpillBytesMin) return false;
   const size_t allowed = MemoryAllowed();
-  return memory_used_ > allowed / 2 && own_bytes > allowed / kSpillDivisor;
+  const bool is_short = memory_used_ > allowed / 2 || memory_used_ + growth > allowed - allowed / 4;
+  return is_short && own_bytes + growth > allowed / kSpillDivisor;
 }
 
 void ExecutionContext::NoteSpill() {

@@ -212,8 +212,9 @@ class ExecutionContext {
   }
   // What memory_used() may reach, given the other statements of the node. Requires a SpillSpace.
   size_t MemoryAllowed() const;
-  // Whether an operator that holds `own_bytes` should write further rows to disk.
-  bool ShouldSpill(size_t own_bytes) const;
+  // Whether an operator that holds `own_bytes` should write further rows to disk. Its next step
+  // in memory would add `growth` bytes at once.
+  bool ShouldSpill(size_t own_bytes, size_t growth = 0) const;
   // Marks the running operator in the profile.
   void NoteSpill();
   size_t memory_used() const { return memory_used_; }

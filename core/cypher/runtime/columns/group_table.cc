@@ -187,6 +187,13 @@ void GroupTable::Grow() {
   }
 }
 
+size_t GroupTable::GrowthFor(size_t groups, const GroupTable& sample) const {
+  const size_t size = size_ + groups;
+  return (SlotsFor(size, slots_.size()) - slots_.size()) * sizeof(uint32_t) +
+         GrowthOf(keys_, size * stride_) +
+         (sample.texts_.bytes() > 0 ? texts_.GrowthFor(groups) : 0);
+}
+
 size_t GroupTable::bytes() const {
   return keys_.capacity() * sizeof(uint64_t) + slots_.size() * sizeof(uint32_t) + texts_.bytes();
 }

@@ -35,6 +35,9 @@ class GroupTable {
   void Find(KeyColumns keys, size_t rows, Picks* groups) const;
   size_t size() const { return size_; }
   size_t bytes() const;
+  // An estimate of what bytes() would gain by so many new groups with values like those of
+  // `sample`. The table grows in jumps, which may triple it.
+  size_t GrowthFor(size_t groups, const GroupTable& sample) const;
 
  private:
   // Returns stride_ words for each row, which are equal exactly if the rows are the same: one for

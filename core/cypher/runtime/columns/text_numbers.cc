@@ -79,6 +79,12 @@ void TextNumbers::Grow() {
   }
 }
 
+size_t TextNumbers::GrowthFor(size_t texts) const {
+  const size_t size = texts_.size() + texts;
+  const size_t slots = SlotsFor(size, std::max(slots_.size(), std::bit_ceil(kFirstTextSlots())));
+  return (slots - slots_.size()) * sizeof(Entry) + GrowthOf(texts_, size);
+}
+
 size_t TextNumbers::bytes() const {
   return slots_.size() * sizeof(Entry) + texts_.capacity() * sizeof(texts_[0]) + copied_bytes_;
 }

@@ -20,6 +20,20 @@ inline uint64_t MixWord(uint64_t hash, uint64_t word) {
   return static_cast<uint64_t>(product) ^ static_cast<uint64_t>(product >> 64);
 }
 
+// The tables in this package are at most half full, and then get four times the slots.
+inline size_t SlotsFor(size_t entries, size_t slots) {
+  while (2 * entries > slots) slots *= 4;
+  return slots;
+}
+
+// The bytes by which a vector grows until it has `size` elements.
+template <typename T>
+size_t GrowthOf(const std::vector<T>& vector, size_t size) {
+  size_t capacity = vector.capacity();
+  while (capacity < size) capacity += capacity + (capacity == 0 ? 1 : 0);
+  return (capacity - vector.capacity()) * sizeof(T);
+}
+
 class TextNumbers {
  public:
   // `stays` says that the text outlives this object.
@@ -27,6 +41,8 @@ class TextNumbers {
   // For a text that has not been added, a word that no other text has.
   uint64_t Find(absl::string_view text) const;
   size_t bytes() const;
+  // What bytes() would gain by so many new texts, without their copies.
+  size_t GrowthFor(size_t texts) const;
 
  private:
   struct Entry {
