@@ -1,5 +1,7 @@
 #include "core/cluster/replica/background_budget.h"
 
+#include <algorithm>
+
 #include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/cover.h"
@@ -17,6 +19,8 @@ constexpr Duration kLateAfter = Duration::Milliseconds(2);
 // minimum if one in five is.
 constexpr uint32_t kRisePermille = 5;
 constexpr uint32_t kFallDivisor = 5;
+// The share also rises while no job runs, so a job begins with the highest one.
+constexpr uint32_t kPermillePerWorker = 250;
 // A long delay counts as one late probe for each period, up to this many.
 constexpr int64_t kFallsMax = 4;
 // A step is charged the time that it has taken, within these bounds. A longer one has mostly waited
@@ -26,6 +30,10 @@ constexpr Duration kChargeMax = Duration::Milliseconds(50);
 // It is taken at the admission, so that not all waiting steps begin at once.
 constexpr Duration kDeposit = Duration::Milliseconds(5);
 constexpr Duration kAdmissionPauseMin = Duration::Milliseconds(1);
+// Steps that spend saved time begin together.
+constexpr Duration kSavedFor = Duration::Milliseconds(20);
+// It keeps the part of a step that runs on the loop at about a millisecond.
+constexpr uint32_t kLimitedStepItems = 256;
 
 }  // namespace
 
@@ -59,6 +67,10 @@ uint32_t BackgroundBudget::percent() const {
   return peers_.percent == 0 ? own : std::min(own, std::max(peers_.percent, kPercentMin));
 }
 
+uint32_t BackgroundBudget::StepItems(uint32_t unlimited) const {
+  return limited() ? std::min(unlimited, kLimitedStepItems) : unlimited;
+}
+
 void BackgroundBudget::LimitIfNeeded() {
   if (limited() || (!peers_.has_clients && !HasOwnClients())) return;
   const Instant now = env_.clock.Monotonic();
@@ -90,8 +102,9 @@ void BackgroundBudget::Probe(Duration lateness) {
       own_permille_ = std::max(own_permille_ - own_permille_ / kFallDivisor, kPercentMin * 10);
     }
   } else {
-    const size_t threads = env_.workers == nullptr ? 1 : env_.workers->threads();
-    own_permille_ = std::min(own_permille_ + kRisePermille, static_cast<uint32_t>(threads) * 1000);
+    const size_t threads = env_.workers == nullptr ? 0 : env_.workers->threads();
+    const auto most = static_cast<uint32_t>(std::max<size_t>(threads, 2)) * kPermillePerWorker;
+    own_permille_ = std::min(own_permille_ + kRisePermille, most);
   }
   GRAPHDB_CHECK_GE(percent(), kPercentMin);
   env_.kv.LimitBackgroundWork(percent());

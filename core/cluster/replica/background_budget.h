@@ -8,14 +8,13 @@
 // lowest share that it or a peer has found, because most steps also cause work on other nodes.
 //
 // Invariants:
-//   1. The share is at least kPercentMin, and time that was not used expires after kSavedFor.
+//   1. The share is at least kPercentMin, and time that was not used soon expires.
 //   2. Steps are admitted in the order in which they asked, and none waits for much more than
 //      kWaitMax. A step that does not end delays no other, so steps may contain steps.
 //
 // It belongs to the node's loop.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
@@ -33,7 +32,6 @@ class BackgroundBudget {
   // processor.
   static constexpr uint32_t kPercentMin = 10;
   static constexpr Duration kWaitMax = Duration::Seconds(1);
-  static constexpr Duration kSavedFor = Duration::Milliseconds(100);
 
   // What nodes tell each other.
   struct Load {
@@ -54,9 +52,7 @@ class BackgroundBudget {
   uint32_t percent() const;
   Duration waited() const { return waited_; }  // by all steps so far
   // How many keys or elements a step should handle, if it would take `unlimited` without clients.
-  uint32_t StepItems(uint32_t unlimited) const {
-    return limited() ? std::min(unlimited, kLimitedStepItems) : unlimited;
-  }
+  uint32_t StepItems(uint32_t unlimited) const;
 
   // Resolves to the time at which the step may begin. Pass that to Charge when it has ended.
   Completion<Instant> Admit();
@@ -82,9 +78,6 @@ class BackgroundBudget {
   }
 
  private:
-  // It keeps the part of a step that runs on the loop at about a millisecond.
-  static constexpr uint32_t kLimitedStepItems = 1'000;
-
   struct Waiter {
     Instant asked;
     Completion<Instant> admitted;

@@ -99,7 +99,7 @@ TEST_F(BackgroundBudgetTest, TheShareRecoversAndEndsWithTheClients) {
   Overload();
   lateness_ = Duration::Milliseconds(2);
   Run(kSecond * 5, 5);
-  EXPECT_EQ(budget_.percent(), 100u);
+  EXPECT_EQ(budget_.percent(), 50u);
   Run(kSecond * 2, 0);
   EXPECT_EQ(budget_.percent(), 0u);
   EXPECT_EQ(engine_.percent, 0u);
@@ -128,7 +128,7 @@ TEST_F(BackgroundBudgetTest, TheClientsAndTheShareOfAPeerCount) {
   EXPECT_NEAR(steps, 200, 3);
   // Nodes that repeated what they had heard would keep each other limited.
   EXPECT_FALSE(budget_.own().has_clients);
-  EXPECT_EQ(budget_.own().percent, 100u);
+  EXPECT_EQ(budget_.own().percent, 50u);
   budget_.SetPeers({.has_clients = true, .percent = 1});
   EXPECT_EQ(budget_.percent(), 10u);
 }
