@@ -52,6 +52,7 @@ class SimWorkers final : public env::Workers {
   uint64_t SlowJobs(absl::string_view kind) const;
   // The jobs that have taken virtual time and have not ended.
   size_t long_jobs() const { return long_jobs_.size(); }
+  SimScheduler& scheduler() { return scheduler_; }
 
  private:
   struct Running;

@@ -111,16 +111,9 @@ Program* World::program(NodeId node) {
   return slot.live == nullptr ? nullptr : slot.live->program.get();
 }
 
-const SimWorkers* World::workers(NodeId node) const {
+SimWorkers* World::workers(NodeId node) const {
   const Slot& slot = slots_[node.value()];
   return slot.live == nullptr ? nullptr : &slot.live->workers;
-}
-
-void World::Strain(NodeId node, Duration timers_late_by, Duration job_time) {
-  const Slot& slot = slots_[node.value()];
-  if (slot.live == nullptr) return;
-  slot.live->scheduler.SetLateness(timers_late_by);
-  slot.live->workers.SlowDownBackground(job_time);
 }
 
 void World::VisitReplicas(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const {

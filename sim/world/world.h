@@ -171,9 +171,7 @@ class World {
   void OnRarePath();
   // Null where the node is down.
   Program* program(NodeId node);
-  const SimWorkers* workers(NodeId node) const;
-  // Until the node restarts, its timers are late and its workers' background jobs take time.
-  void Strain(NodeId node, Duration timers_late_by, Duration job_time);
+  SimWorkers* workers(NodeId node) const;
   void VisitReplicas(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const;
   // As Program::VisitNews; for one caller.
   void VisitNews(NodeId node, absl::FunctionRef<void(const ReplicaView&)> visit) const;

@@ -33,6 +33,12 @@ Task<void> EntryLoad::AwaitEngine() {
   while (env_.kv.Stalled()) co_await Sleep(kLoadStallPoll);
 }
 
+Task<void> EntryLoad::Prefetch(StateMachine& machine, const raft::Entry& entry) {
+  GRAPHDB_COVER("cluster.entry_prefetched");
+  co_await machine.Prefetch(entry);
+  co_await AwaitEngine();
+}
+
 Task<absl::Status> EntryLoad::Flush() {
   Completion<absl::Status> flushed;
   env_.kv.RequestFlush(

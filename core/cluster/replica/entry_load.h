@@ -36,11 +36,12 @@ class EntryLoad {
   Task<absl::StatusOr<std::string>> Run(StateMachine& machine, raft::Entry entry);
   // Makes all batches durable, and returns when the engine is not stalled.
   Task<absl::Status> Flush();
-  // Returns when the engine is not stalled.
-  Task<void> AwaitEngine();
+  // Likewise returns when the engine is not stalled. `entry` outlives the task.
+  Task<void> Prefetch(StateMachine& machine, const raft::Entry& entry);
 
  private:
   Task<absl::StatusOr<PreparedLoad>> Prepare(StateMachine& machine, const raft::Entry& entry);
+  Task<void> AwaitEngine();
   Completion<void> Sleep(Duration duration);
 
   env::Env& env_;

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/group_host.h"
@@ -23,6 +22,21 @@ size_t WorkOf(const env::KvBatch& batch) {
   return work;
 }
 
+// Returns false if the entry has to read the disk.
+absl::StatusOr<bool> FillBatch(StateMachine& machine, const raft::Entry& entry,
+                               raft::Config* config, env::KvBatch* batch) {
+  if (entry.kind == raft::EntryKind::kNormal) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool applied, machine.ApplyFromMemory(entry, batch));
+    return applied || GRAPHDB_MUTANT("rule-L11.discards-refused");
+  }
+  machine.Advance(entry, batch);
+  if (entry.kind == raft::EntryKind::kConfig) {
+    GRAPHDB_ASSIGN_OR_RETURN(*config, raft::DecodeConfig(entry.data));
+    config->epoch = entry.index;
+  }
+  return true;
+}
+
 }  // namespace
 
 void GroupHost::ApplyEntries(std::vector<raft::Entry> entries) {
@@ -30,29 +44,19 @@ void GroupHost::ApplyEntries(std::vector<raft::Entry> entries) {
     if (loading_) {
       behind_load_.push_back(std::move(entry));
     } else if (entry.kind == raft::EntryKind::kNormal && machine_->NeedsLoad(entry)) {
-      PauseFor(&GroupHost::LoadAndApply, std::move(entry));
+      PauseFor(std::move(entry), /*has_load=*/true);
     } else {
       env::KvBatch batch;
-      const absl::StatusOr<bool> filled = FillBatch(entry, &batch);
+      const absl::StatusOr<bool> filled = FillBatch(*machine_, entry, &applied_.config, &batch);
       if (!filled.ok()) return Halt(filled.status());
-      if (*filled || GRAPHDB_MUTANT("rule-L11.discards-refused")) {
+      if (*filled) {
         WriteApplied(entry, std::move(batch));
       } else {
-        PauseFor(&GroupHost::PrefetchAndApply, std::move(entry));
+        PauseFor(std::move(entry), /*has_load=*/false);
       }
       if (halted_) return;
     }
   }
-}
-
-absl::StatusOr<bool> GroupHost::FillBatch(const raft::Entry& entry, env::KvBatch* batch) {
-  if (entry.kind == raft::EntryKind::kNormal) return machine_->ApplyFromMemory(entry, batch);
-  machine_->Advance(entry, batch);
-  if (entry.kind == raft::EntryKind::kConfig) {
-    GRAPHDB_ASSIGN_OR_RETURN(applied_.config, raft::DecodeConfig(entry.data));
-    applied_.config.epoch = entry.index;
-  }
-  return true;
 }
 
 void GroupHost::WriteApplied(const raft::Entry& entry, env::KvBatch batch) {
@@ -86,12 +90,12 @@ void GroupHost::AnnounceValid(const raft::Entry& entry) {
   }
 }
 
-// `apply` starts in an event of its own, because it may end without waiting for anything.
-void GroupHost::PauseFor(SlowApply apply, raft::Entry entry) {
+// The work starts in an event of its own, because it may end without waiting for anything.
+void GroupHost::PauseFor(raft::Entry entry, bool has_load) {
   GRAPHDB_CHECK_SIM(behind_load_.empty() && entry.index == applied_.index.Next());
   loading_ = true;
-  env_.scheduler.Post("group.load", [this, apply, entry = std::move(entry)]() mutable {
-    Spawn((this->*apply)(std::move(entry)), [this](const absl::Status& status) {
+  env_.scheduler.Post("group.load", [this, has_load, entry = std::move(entry)]() mutable {
+    Spawn(ApplyInPause(std::move(entry), has_load), [this](const absl::Status& status) {
       if (halted_) return;
       if (!status.ok()) return Halt(status);
       loading_ = false;
@@ -103,24 +107,17 @@ void GroupHost::PauseFor(SlowApply apply, raft::Entry entry) {
   });
 }
 
-Task<absl::Status> GroupHost::LoadAndApply(raft::Entry entry) {
-  GRAPHDB_CO_ASSIGN_OR_RETURN(const std::string note, co_await load_.Run(*machine_, entry));
-  if (halted_) co_return absl::OkStatus();
+// If prefetched blocks have left the memory again, the loop waits for them, so the entry always
+// ends.
+Task<absl::Status> GroupHost::ApplyInPause(raft::Entry entry, bool has_load) {
+  absl::StatusOr<std::string> note = std::string();
+  if (has_load) note = co_await load_.Run(*machine_, entry);
+  if (!has_load) co_await load_.Prefetch(*machine_, entry);
+  if (!note.ok() || halted_) co_return note.status();
   env::KvBatch batch;
-  GRAPHDB_CO_RETURN_IF_ERROR(machine_->ApplyLoaded(entry, note, &batch));
-  batch.Delete(LoadingRecordKey(group_));
-  PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
-  co_return absl::OkStatus();
-}
-
-// If the blocks have left the memory again, the loop waits for them, so the entry always ends.
-Task<absl::Status> GroupHost::PrefetchAndApply(raft::Entry entry) {
-  GRAPHDB_COVER("cluster.entry_prefetched");
-  co_await machine_->Prefetch(entry);
-  co_await load_.AwaitEngine();
-  if (halted_) co_return absl::OkStatus();
-  env::KvBatch batch;
-  GRAPHDB_CO_RETURN_IF_ERROR(machine_->Apply(entry, &batch));
+  GRAPHDB_CO_RETURN_IF_ERROR(has_load ? machine_->ApplyLoaded(entry, *note, &batch)
+                                      : machine_->Apply(entry, &batch));
+  if (has_load) batch.Delete(LoadingRecordKey(group_));
   PumpAfter([&] { WriteApplied(entry, std::move(batch)); });
   co_return absl::OkStatus();
 }

@@ -157,13 +157,10 @@ class GroupHost {
   void Append(raft::LogBatch batch, raft::AppendDone done);
   void SendMessages(std::vector<raft::Message> messages);
   void ApplyEntries(std::vector<raft::Entry> entries);
-  // Returns false if the entry has to read the disk.
-  absl::StatusOr<bool> FillBatch(const raft::Entry& entry, env::KvBatch* batch);
   void WriteApplied(const raft::Entry& entry, env::KvBatch batch);
-  using SlowApply = Task<absl::Status> (GroupHost::*)(raft::Entry);
-  void PauseFor(SlowApply apply, raft::Entry entry);
-  Task<absl::Status> LoadAndApply(raft::Entry entry);
-  Task<absl::Status> PrefetchAndApply(raft::Entry entry);
+  // Without a load, the entry waits for a prefetch.
+  void PauseFor(raft::Entry entry, bool has_load);
+  Task<absl::Status> ApplyInPause(raft::Entry entry, bool has_load);
   // Calls `apply` as if from inside Pump, and then pumps.
   void PumpAfter(absl::FunctionRef<void()> apply);
   void ReleaseReads();

@@ -20,6 +20,7 @@ constexpr Duration kShareWindow = Duration::Seconds(2);
 // The rule promises a tenth, and a step each second to every job that waits.
 constexpr int64_t kPercentTolerated = 35;
 constexpr int kShareWindows = 5;
+constexpr int kFillingWrites = 15;  // each is below the smallest limits of a transaction
 
 class BackgroundDrill {
  public:
@@ -27,10 +28,12 @@ class BackgroundDrill {
       : console_(console), world_(console.world()), late_(console.DrawNode()) {}
 
   void Run() {
-    console_.Insist(CypherCommand("UNWIND range(1, 60) AS i CREATE (:Maintained {n: i})"));
+    for (int i = 0; i < kFillingWrites; ++i) {
+      console_.Insist(CypherCommand("UNWIND range(1, 4) AS i CREATE (:Maintained {n: i})"));
+    }
     console_.Note(absl::StrCat("the timers of ", NodeName(late_), " become late"));
     for (const NodeId node : console_.nodes()) {
-      world_.Strain(node, node == late_ ? kTimersLateBy : Duration(), kBackgroundJobTakes);
+      Strain(node, node == late_ ? kTimersLateBy : Duration(), kBackgroundJobTakes);
     }
     RunWithClients(kNoticedWithin);
     const NodeId gateway = console_.DrawNode();
@@ -52,11 +55,19 @@ class BackgroundDrill {
                                    (kShareWindow * kShareWindows).milliseconds(), " ms"),
                       {.nodes = {gateway}});
     }
-    for (const NodeId node : console_.nodes()) world_.Strain(node, Duration(), Duration());
+    for (const NodeId node : console_.nodes()) Strain(node, Duration(), Duration());
     console_.Await(snapshot);
   }
 
  private:
+  // It lasts until the node restarts.
+  void Strain(NodeId node, Duration timers_late_by, Duration job_time) {
+    SimWorkers* const workers = world_.workers(node);
+    if (workers == nullptr) return;
+    workers->scheduler().SetLateness(timers_late_by);
+    workers->SlowDownBackground(job_time);
+  }
+
   void RunWithClients(Duration time) {
     for (const Duration end = world_.now() + time; console_.ok() && world_.now() < end;) {
       console_.Send(late_, CypherCommand("RETURN 1"));
