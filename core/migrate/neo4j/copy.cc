@@ -42,6 +42,10 @@ absl::StatusOr<std::vector<graph::IndexDefinition>> DefinitionsToCopy(
   return std::move(definitions.supported);
 }
 
+absl::Status NodeIsBehindError() {
+  return absl::UnavailableError("the node that answers is behind the rest of the cluster");
+}
+
 // The status of a node may be behind, so it is compared with the meta group's answer to the abort
 // of an import that does not exist.
 absl::StatusOr<v1::CopyOrigin> OriginOf(const AdminCall& cluster, uint64_t unused_run,
@@ -58,7 +62,28 @@ absl::StatusOr<v1::CopyOrigin> OriginOf(const AdminCall& cluster, uint64_t unuse
     if (origin.through() == current.through()) return origin;
     options.sleep(kStatusReadPause);
   }
-  return absl::UnavailableError("the node that answers is behind the rest of the cluster");
+  return NodeIsBehindError();
+}
+
+struct ClusterState {
+  v1::LoadTarget target;
+  v1::CopyOrigin origin;
+};
+
+// Only the status names the source of an unfinished import, so it must already know of that import.
+absl::StatusOr<ClusterState> StateOf(const AdminCall& cluster, uint64_t unused_run,
+                                     const PassOptions& options) {
+  for (int attempt = 0; attempt < kStatusReadsMax; ++attempt) {
+    ClusterState state;
+    GRAPHDB_ASSIGN_OR_RETURN(state.target, InspectLoadTarget(cluster));
+    GRAPHDB_ASSIGN_OR_RETURN(state.origin, OriginOf(cluster, unused_run, options));
+    const bool lacks_source = state.target.run() != 0 && state.target.rows_name().empty() &&
+                              !state.origin.importing() &&
+                              !GRAPHDB_MUTANT("rule-M12.status-has-the-import");
+    if (!lacks_source) return state;
+    options.sleep(kStatusReadPause);
+  }
+  return NodeIsBehindError();
 }
 
 absl::StatusOr<bool> IsEmpty(const AdminCall& cluster) {
@@ -106,8 +131,9 @@ class CopyPass {
  private:
   // Refuses a cluster before the source is read. The cluster decides again when the import begins.
   absl::Status InspectCluster() {
-    GRAPHDB_ASSIGN_OR_RETURN(const v1::LoadTarget target, InspectLoadTarget(cluster_));
-    GRAPHDB_ASSIGN_OR_RETURN(v1::CopyOrigin origin, OriginOf(cluster_, run_, options_));
+    GRAPHDB_ASSIGN_OR_RETURN(ClusterState state, StateOf(cluster_, run_, options_));
+    const v1::LoadTarget& target = state.target;
+    v1::CopyOrigin& origin = state.origin;
     const auto is_ours = [&] { return origin.cluster_id() == source_.identity().id; };
     const bool of_other_source = target.run() != 0 && !origin.cluster_id().empty() && !is_ours();
     if (of_other_source || !target.rows_name().empty()) {
