@@ -149,7 +149,7 @@ test_shop() {
       fail "the model has judged less than 90 % of the requests"
   done
   expect 1 'FAILED results' none --statements shop.cypher --mutate rule-T2.reader-waits \
-    --seeds 1..8 --shrink 0
+    --seeds 9..20 --shrink 0
 }
 
 test_kinds_of_client() {
