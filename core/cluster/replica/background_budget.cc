@@ -32,8 +32,9 @@ constexpr Duration kDeposit = Duration::Milliseconds(5);
 constexpr Duration kAdmissionPauseMin = Duration::Milliseconds(1);
 // Steps that spend saved time begin together.
 constexpr Duration kSavedFor = Duration::Milliseconds(20);
-// It keeps the part of a step that runs on the loop at about a millisecond.
-constexpr uint32_t kLimitedStepItems = 256;
+// The part of such a step that runs on the loop takes a few milliseconds. With a quarter of the
+// items, jobs take more than twice as long, and clients gain little.
+constexpr uint32_t kLimitedStepItems = 1'000;
 
 }  // namespace
 
