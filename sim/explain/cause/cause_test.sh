@@ -42,7 +42,7 @@ expect live rule-M4.carries-results "$unproven" '^  Subject: .*request [0-9]+ of
   '^> .* source shard=.* stores the result of request' '^> .* carries request'
 # With frequent checkpoints, the shard has recorded its progress before a status reports it.
 scenario paced 'nodes 3' \
-  'migration transfer=live checkpoint_ms=1 pull_ms=20 steps=start,sync,wait+500,cutover'
+  'migration transfer=live checkpoint_ms=20 pull_ms=10 steps=start,sync,wait+500,cutover'
 expect paced rule-M1.stream-both-halves '^Cause: the cluster lacks' \
   '^  Subject: +relationship [0-9]+ \(its in edge' '^  Step: .* source shard=' \
   '^  Covered by: .* stream batch'
