@@ -32,8 +32,8 @@ constexpr Duration kDeposit = Duration::Milliseconds(5);
 constexpr Duration kAdmissionPauseMin = Duration::Milliseconds(1);
 // Steps that spend saved time begin together.
 constexpr Duration kSavedFor = Duration::Milliseconds(20);
-// The part of such a step that runs on the loop takes a few milliseconds. With a quarter of the
-// items, jobs take more than twice as long, and clients gain little.
+// It bounds the time for which one step occupies the loop. Smaller steps lengthen the jobs, because
+// each step also has a fixed cost.
 constexpr uint32_t kLimitedStepItems = 1'000;
 
 }  // namespace
