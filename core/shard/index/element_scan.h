@@ -7,6 +7,7 @@
 // Not synchronized; the reader must not change meanwhile.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -76,6 +77,8 @@ class EntryWalker {
   // entries before `end` to `check`, and passes those that turn out to be dead.
   absl::StatusOr<std::string> SeekLive(absl::string_view from, absl::string_view end,
                                        TakeVisible check);
+  // Puts the next call of SeekLive into that sample.
+  void CheckNext() { checked_until_ = std::max(checked_until_, seeks_ + 1); }
   absl::StatusOr<std::string> Walk(absl::string_view begin, absl::string_view end,
                                    MayVisit may_visit, TakeVisible take);
 

@@ -93,6 +93,12 @@ class TrigramLists {
     return Step{std::move(other), true};
   }
 
+  // The next step passes the dead entries at its beginning, and remembers them.
+  void CheckNext() {
+    lists_.front().CheckNext();
+    long_texts_.CheckNext();
+  }
+
  private:
   const SearchContext& context_;
   const v1::ShardIndex& index_;
@@ -156,7 +162,8 @@ class Page {
     TrigramLists lists(context_, index, search_.substring());
     VersionReader versions(context_.reader, TagOfElements(index.relationships()));
     std::string from(PositionOfCursor(search_.from()));
-    size_t matches = 0;  // in a row
+    size_t matches = kMatchesToTrust;  // in a row
+    std::string checked;
     while (MayVisit()) {
       GRAPHDB_ASSIGN_OR_RETURN(TrigramLists::Step step,
                                lists.From(from, matches < kMatchesToTrust, versions));
@@ -168,6 +175,11 @@ class Page {
       }
       const std::string key = KeyAt(index.relationships(), from);
       GRAPHDB_ASSIGN_OR_RETURN(const auto version, versions.At(key, context_.ts));
+      if (!version.has_value() && std::exchange(checked, from) != from) {
+        lists.CheckNext();
+        --visits_;  // or a page might end where it began
+        continue;
+      }
       const int taken = result_.nodes_size();
       if (version.has_value()) GRAPHDB_RETURN_IF_ERROR(Take(key, *version));
       matches = result_.nodes_size() > taken ? matches + 1 : 0;
