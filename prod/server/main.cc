@@ -398,7 +398,7 @@ int Main(int argc, char** argv) {
 // not be used by the next one on another worker, and the node would outgrow its budget. For the
 // same reason, freed pages return to the system soon, and those of large blocks at once. Huge pages
 // make lookups in the caches faster (ADR 0072).
-const char* malloc_conf = "narenas:1,dirty_decay_ms:1000,oversize_threshold:1048576,thp:always";
+const char* malloc_conf = "narenas:1,dirty_decay_ms:1000,oversize_threshold:4194304,thp:always";
 
 int main(int argc, char** argv) {
   // Started from the single file, the process would be named after a memory file.
