@@ -88,6 +88,14 @@ inline void PutBig64(std::string* out, uint64_t v) {
   coding_internal::Put<std::endian::big>(out, v);
 }
 
+// Returns the address behind the number.
+template <typename T>
+char* StoreBig(char* p, T v) {
+  v = coding_internal::Ordered<std::endian::big>(v);
+  std::memcpy(p, &v, sizeof(v));
+  return p + sizeof(v);
+}
+
 inline void StoreFixed64(char* p, uint64_t v) {
   v = coding_internal::Ordered<std::endian::little>(v);
   std::memcpy(p, &v, sizeof(v));

@@ -30,6 +30,7 @@
 // A snapshot and its iterators may be read on a worker.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -129,6 +130,13 @@ struct KvVerification {
   std::vector<std::pair<std::string, std::string>> ranges = {};
 };
 
+// Keys that nobody will read again.
+struct KvFilter {
+  std::vector<std::pair<std::string, std::string>> ranges;  // [first, second), which hold them all
+  // It is called for keys in those ranges, on any thread.
+  std::function<bool(absl::string_view key)> drops;
+};
+
 class KvEngine : public KvReader {
  public:
   using Done = absl::AnyInvocable<void(absl::Status)>;
@@ -155,6 +163,11 @@ class KvEngine : public KvReader {
   }
   // Its scratch space is on the engine's disk. Null if the engine has no loads.
   virtual std::unique_ptr<Sorter> NewSorter(size_t memory_bytes) { return nullptr; }
+  // Lets compaction remove the keys that `filter` selects, in any order and also from snapshots.
+  // That begins only when the earlier batches are durable and the earlier snapshots are released.
+  // It replaces the shard's filter, and does not survive a crash. After a call with null, keys that
+  // are written later are safe.
+  virtual void DropInCompaction(ShardId shard, std::shared_ptr<const KvFilter> filter) {}
   // Reads stored files in the background, past any cache, and compares them with their checksums.
   // `done` gets kDataLoss with the name of the first damaged file; other errors are no evidence of
   // damage. A verification without a limit on its rate never waits for one with a limit.

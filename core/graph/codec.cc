@@ -298,6 +298,36 @@ inline bool SkipValue(ByteReader* in) {
   }
 }
 
+bool IsText(absl::string_view text) {
+  char bits = 0;
+  for (const char c : text) bits = static_cast<char>(bits | c);
+  return (bits & 0x80) == 0 || IsValidUtf8(text);
+}
+
+bool IsName(absl::string_view name) {
+  return !name.empty() && name.size() <= kNameBytesMax && IsText(name);
+}
+
+// False unless it is a valid boolean, number or string.
+bool SkipPlainValue(ByteReader* in) {
+  uint8_t byte = 0;
+  absl::string_view text;
+  double number = 0;
+  if (!in->Fixed8(&byte)) return false;
+  switch (static_cast<Value::Kind>(byte)) {
+    case Value::Kind::kBoolean:
+      return in->Fixed8(&byte) && byte <= 1;
+    case Value::Kind::kInteger:
+      return in->Raw(sizeof(int64_t), &text);
+    case Value::Kind::kFloat:
+      return ReadFloat(in, &number).ok();
+    case Value::Kind::kString:
+      return ReadText(in, &text).ok() && IsText(text);
+    default:
+      return false;
+  }
+}
+
 void EncodeFloats(std::string* out, const std::vector<double>& floats, int depth) {
   GRAPHDB_CHECK_LT(depth, kValueDepthMax);
   const size_t begin = out->size();
@@ -478,6 +508,40 @@ absl::StatusOr<absl::string_view> SplitRelationshipProperties(absl::string_view 
   ByteReader in(bytes);
   GRAPHDB_RETURN_IF_ERROR(ReadVersion(&in));
   return in.rest();
+}
+
+absl::Status ForEachEncodedLabel(absl::string_view labels,
+                                 absl::FunctionRef<void(absl::string_view label)> visit) {
+  ByteReader in(labels);
+  uint64_t count = 0;
+  GRAPHDB_RETURN_IF_ERROR(ReadItems(&in, &count));
+  absl::string_view label;
+  for (uint64_t i = 0; i < count; ++i) {
+    const absl::string_view before = label;
+    GRAPHDB_RETURN_IF_ERROR(ReadText(&in, &label));
+    if (i > 0 && label <= before) return Damaged("labels are not in order");
+    visit(label);
+  }
+  return ReadEnd(in);
+}
+
+bool ArePlainLabels(absl::string_view labels) {
+  bool valid = true;
+  const auto check = [&valid](absl::string_view label) { valid = valid && IsName(label); };
+  return ForEachEncodedLabel(labels, check).ok() && valid;
+}
+
+bool ArePlainProperties(absl::string_view properties) {
+  ByteReader in(properties);
+  uint64_t count = 0;
+  if (!ReadItems(&in, &count).ok()) return false;
+  for (absl::string_view key; count > 0; --count) {
+    const absl::string_view before = key;
+    if (!ReadText(&in, &key).ok() || key <= before || !IsName(key) || !SkipPlainValue(&in)) {
+      return false;
+    }
+  }
+  return in.empty();
 }
 
 absl::Status ForEachEncodedProperty(

@@ -63,6 +63,8 @@ struct EncodedNode {
 absl::StatusOr<EncodedNode> SplitNode(absl::string_view bytes);
 // The same part of a record that EncodeRelationshipProperties has written.
 absl::StatusOr<absl::string_view> SplitRelationshipProperties(absl::string_view bytes);
+absl::Status ForEachEncodedLabel(absl::string_view labels,
+                                 absl::FunctionRef<void(absl::string_view label)> visit);
 // Gives `visit` each key with its value as EncodeValue writes it.
 absl::Status ForEachEncodedProperty(
     absl::string_view properties,
@@ -89,6 +91,11 @@ bool IsValidUtf8(absl::string_view text);
 // valid UTF-8 of 1 to kNameBytesMax bytes; a string is valid UTF-8 (anything
 // else is Bytes); an id is not 0.
 absl::Status ValidateName(absl::string_view what, absl::string_view name);
+// These two are quick tests of the parts of a record. If they return false, the part has to be
+// decoded and validated, because it is faulty or has a value other than a boolean, number or
+// string.
+bool ArePlainLabels(absl::string_view labels);
+bool ArePlainProperties(absl::string_view properties);
 absl::Status ValidateNode(const Node& node);
 absl::Status ValidateRelationship(const Relationship& relationship);
 

@@ -170,6 +170,8 @@ std::string IndexKeyOf(const Value& value) {
   return key;
 }
 
+void AppendExactKey(const Value& value, std::string* key) { AppendExact(value, key); }
+
 std::optional<std::string> ExactKeyOf(const PropertyMap& properties,
                                       const std::vector<std::string>& names) {
   std::string key;

@@ -37,6 +37,8 @@ std::string IndexKeyOf(const Value& value);
 // The same without shortening: equal exactly for equivalent values, and always in their order.
 std::optional<std::string> ExactKeyOf(const PropertyMap& properties,
                                       const std::vector<std::string>& names);
+// Adds one value of such a key.
+void AppendExactKey(const Value& value, std::string* key);
 
 // [begin, end) of index keys.
 struct IndexRange {

@@ -117,7 +117,14 @@ absl::Status Restore::OnHeader(const snapshot::SnapshotHeader& of_file) {
   if (sink_error_.ok() && !options_.incremental) {
     sink_error_ = AdmitSnapshot(folder_, header, options_.force_consistency);
   }
-  if (!folder_.has_base()) return sink_error_;
+  if (!folder_.has_base()) {
+    // The changes of a backup add further versions, so those are derived from the engine.
+    if (sink_error_.ok() && !options_.incremental && ports_.changes == nullptr &&
+        ports_.derived_load != nullptr) {
+      derivation_.emplace(MarkerAfterSnapshot(folder_, file_), *ports_.derived_load);
+    }
+    return sink_error_;
+  }
   const Timestamp through = folder_.marker->to_seq;
   if (!options_.incremental) {
     if (!options_.force_consistency) stage_above_ = kMaxTimestamp;
@@ -135,6 +142,9 @@ absl::Status Restore::OnRecord(const snapshot::SnapshotRecord& record) {
   const bool own_timestamp = !GRAPHDB_MUTANT("rule-M1.own-timestamp");
   const Timestamp ts = own_timestamp ? record.timestamp : file_.header.to_seq;
   sink_error_ = stager_.Add({record.key, ts, record.deleted, record.record});
+  if (sink_error_.ok() && derivation_.has_value() && !record.deleted) {
+    sink_error_ = derivation_->Add({record.key, ts, false, record.record});
+  }
   return sink_error_;
 }
 
@@ -319,7 +329,7 @@ absl::Status Restore::Derive() {
   if (extends_derived_) return IngestDerivedData();
   // The delta that completes the folder derives everything.
   if (ports_.derived_load == nullptr || result_.state != State::kComplete) return Conclude();
-  derivation_.emplace(ports_.engine, result_, *ports_.derived_load);
+  if (!derivation_.has_value()) derivation_.emplace(ports_.engine, result_, *ports_.derived_load);
   return Then(&Restore::DeriveStep);
 }
 

@@ -4,12 +4,12 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/migrate/restore_entries.h"
 #include "core/shard/imported_keys.h"
 #include "core/shard/index/elements.h"
-#include "core/shard/index/entries.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
@@ -23,9 +23,12 @@ std::vector<storage::KeyRange> IndexedRanges() {
 
 }  // namespace
 
+Derivation::Derivation(const storage::RestoreMarker& marker, env::BulkLoad& load)
+    : load_(load), result_(shard::PlanRestoredData(marker)) {}
+
 Derivation::Derivation(const env::KvReader& graph, const storage::RestoreMarker& marker,
                        env::BulkLoad& load)
-    : versions_(graph),
+    : versions_(&graph),
       load_(load),
       result_(shard::PlanRestoredData(marker)),
       unread_(IndexedRanges()) {}
@@ -33,7 +36,7 @@ Derivation::Derivation(const env::KvReader& graph, const storage::RestoreMarker&
 Derivation::Derivation(const env::KvReader& delta, const env::KvReader& base,
                        shard::RestoredData before, const storage::RestoreMarker& marker,
                        env::BulkLoad& load)
-    : versions_(delta),
+    : versions_(&delta),
       base_(&base),
       base_through_(before.to_seq),
       load_(load),
@@ -44,6 +47,22 @@ Derivation::Derivation(const env::KvReader& delta, const env::KvReader& base,
   for (v1::KeySet& set : *result_.schema.mutable_key_sets()) {
     set.set_complete_from(marker.to_seq.Next().value());
   }
+}
+
+absl::Status Derivation::Add(const storage::VersionView& version) {
+  GRAPHDB_CHECK(versions_ == nullptr && sealed_ == nullptr && !version.tombstone);
+  GRAPHDB_RETURN_IF_ERROR(EnterSlotOf(version.key));
+  if (!shard::IsEdgeKey(version.key) || shard::HasRelationshipIndex(result_.indexes)) {
+    version_.Assign(version);
+    GRAPHDB_RETURN_IF_ERROR(AddEntries(version_.key(), version_.value()));
+  }
+  return AddElement(version.key, version.value, nullptr);
+}
+
+absl::Status Derivation::EnterSlotOf(absl::string_view key) {
+  if (storage::SlotOfKey(key) != slot_) GRAPHDB_RETURN_IF_ERROR(EndSlot());
+  slot_ = storage::SlotOfKey(key);
+  return absl::OkStatus();
 }
 
 absl::Status Derivation::Step(size_t entries_max) {
@@ -62,7 +81,7 @@ absl::Status Derivation::DeriveStep(size_t entries_max) {
       tag == storage::Tag::kNode || shard::HasRelationshipIndex(result_.indexes);
   std::optional<shard::VersionReader> base;
   if (base_ != nullptr) base.emplace(*base_, tag);
-  const std::unique_ptr<env::KvIterator> it = versions_.Iterate(range.begin, range.end);
+  const std::unique_ptr<env::KvIterator> it = versions_->Iterate(range.begin, range.end);
   std::string last;
   for (size_t read = 0; it->Valid(); it->Next(), ++read) {
     absl::string_view key;
@@ -79,8 +98,7 @@ absl::Status Derivation::DeriveStep(size_t entries_max) {
     GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(it->key(), it->value()));
     if (tombstone || !newest) result_.has_garbage = true;
     if (!storage::IsElementKey(key)) continue;
-    if (storage::SlotOfKey(key) != slot_) GRAPHDB_RETURN_IF_ERROR(EndSlot());
-    slot_ = storage::SlotOfKey(key);
+    GRAPHDB_RETURN_IF_ERROR(EnterSlotOf(key));
     if (has_entries && (newest || !GRAPHDB_MUTANT("rule-M8.entries-of-old-versions"))) {
       GRAPHDB_RETURN_IF_ERROR(AddEntries(it->key(), it->value()));
     }
@@ -95,12 +113,11 @@ absl::Status Derivation::DeriveStep(size_t entries_max) {
 
 absl::Status Derivation::AddEntries(absl::string_view engine_key, absl::string_view value) {
   absl::Status added;
-  const auto add = [&](const std::string& entry, absl::string_view content) {
-    const shard::RestoredRow row = shard::RowOfEntry(slot_, entry, content);
-    if (added.ok()) added = load_.Add(row.first, row.second);
+  const auto add = [&](absl::string_view entry, absl::string_view content) {
+    shard::MakeRowOfEntry(slot_, entry, content, &row_);
+    if (added.ok()) added = load_.Add(row_.first, row_.second);
   };
-  GRAPHDB_RETURN_IF_ERROR(
-      shard::ForEachEntry(ShardId(0), result_.indexes.indexes(), engine_key, value, add));
+  GRAPHDB_RETURN_IF_ERROR(deriver_.ForEachEntry(result_.indexes.indexes(), engine_key, value, add));
   return added;
 }
 
@@ -114,31 +131,29 @@ absl::Status Derivation::AddElement(absl::string_view key, std::optional<absl::s
   if (change.before.has_value()) {
     result_.has_garbage = true;
     if (!GRAPHDB_MUTANT("rule-M8.subtracts-superseded")) {
-      GRAPHDB_RETURN_IF_ERROR(
-          shard::CountElement(result_.indexes, key, *change.before, -1, &counts_));
+      GRAPHDB_RETURN_IF_ERROR(counts_.Add(result_.indexes, key, *change.before, -1));
     }
   }
   if (record.has_value()) {
-    GRAPHDB_RETURN_IF_ERROR(shard::CountElement(result_.indexes, key, *record, 1, &counts_));
+    GRAPHDB_RETURN_IF_ERROR(counts_.Add(result_.indexes, key, *record, 1));
   }
   const bool is_edge = shard::IsEdgeKey(key);
   (is_edge ? relationships_ : nodes_) += int{record.has_value()} - int{change.before.has_value()};
   if (is_edge || result_.schema.key_sets().empty()) return absl::OkStatus();
   // If one node gives a value up and another takes it, the load keeps the greater: the holder.
-  env::KvBatch keys;
+  absl::Status added;
   GRAPHDB_RETURN_IF_ERROR(shard::ForEachKeyChange(
       result_.schema.key_sets(), change, [&](const std::string& unique, bool taken) {
         nodes_without_key_[shard::GenerationOfKey(unique)] += taken ? 1 : -1;
-        if (!taken) return storage::PutTombstone(&keys, unique, result_.to_seq);
-        storage::PutVersion(&keys, unique, result_.to_seq, shard::EncodeHolder(shard::IdAt(key)));
+        version_.Assign({unique, result_.to_seq, !taken, shard::EncodeHolder(shard::IdAt(key))});
+        if (added.ok()) added = load_.Add(version_.key(), version_.value());
       }));
-  for (const env::KvBatch::Op& op : keys.ops())
-    GRAPHDB_RETURN_IF_ERROR(load_.Add(op.key, op.value));
-  return absl::OkStatus();
+  return added;
 }
 
 absl::Status Derivation::EndSlot() {
-  for (const shard::CountMap::value_type& count : std::exchange(counts_, {})) {
+  GRAPHDB_ASSIGN_OR_RETURN(const shard::CountMap counts, counts_.Take());
+  for (const shard::CountMap::value_type& count : counts) {
     if (count.second == 0) continue;
     const shard::RestoredRow row = shard::RowOfCount(slot_, count, result_.to_seq, count_rows_++);
     GRAPHDB_RETURN_IF_ERROR(load_.Add(row.first, row.second));

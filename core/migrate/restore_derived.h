@@ -23,20 +23,27 @@
 #include "core/env/bulk_load.h"
 #include "core/env/kv_engine.h"
 #include "core/shard/index/counts.h"
+#include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/restored_data.h"
+#include "core/storage/packed_versions.h"
 #include "core/storage/restore_marker.h"
 
 namespace graphdb::migrate {
 
 class Derivation {
  public:
+  // For a graph with one version of each element, which are given to Add before the first Step.
+  // They should come slot by slot.
+  Derivation(const storage::RestoreMarker& marker, env::BulkLoad& load);
   // For all of `graph`, which `marker` describes. It must have no derived data.
   Derivation(const env::KvReader& graph, const storage::RestoreMarker& marker, env::BulkLoad& load);
   // For the versions of `delta`, which take `base` and its derived data `before` to `marker`.
   Derivation(const env::KvReader& delta, const env::KvReader& base, shard::RestoredData before,
              const storage::RestoreMarker& marker, env::BulkLoad& load);
 
+  // Of a node or an out edge.
+  absl::Status Add(const storage::VersionView& version);
   // Reads about `entries_max` more entries.
   absl::Status Step(size_t entries_max);
   // The load is then sealed.
@@ -50,6 +57,7 @@ class Derivation {
 
  private:
   absl::Status DeriveStep(size_t entries_max);
+  absl::Status EnterSlotOf(absl::string_view key);
   absl::Status AddEntries(absl::string_view engine_key, absl::string_view value);
   // `record` is that of the element's newest version, and is unset for a tombstone.
   absl::Status AddElement(absl::string_view key, std::optional<absl::string_view> record,
@@ -57,7 +65,7 @@ class Derivation {
   absl::Status EndSlot();
   absl::Status CheckKeysStep(size_t entries_max);
 
-  const env::KvReader& versions_;
+  const env::KvReader* const versions_ = nullptr;
   const env::KvReader* const base_ = nullptr;
   const Timestamp base_through_;
   env::BulkLoad& load_;
@@ -65,7 +73,10 @@ class Derivation {
 
   std::vector<storage::KeyRange> unread_;  // the last one is next
   Slot slot_;
-  shard::CountMap counts_;  // of `slot_`
+  storage::EngineVersion version_;
+  shard::EntryDeriver deriver_{ShardId(0)};
+  shard::RestoredRow row_;
+  shard::ElementCounter counts_;  // of `slot_`
   uint64_t count_rows_ = 0;
   int64_t nodes_ = 0;
   int64_t relationships_ = 0;

@@ -241,6 +241,12 @@ absl::StatusOr<bool> Applier::Validate(const v1::TxnId& txn, const v1::TxnPart& 
     result_->reserved = true;
     return false;
   }
+  GRAPHDB_ASSIGN_OR_RETURN(const bool dropped, key_sets_.TouchesDroppedKey(touched));
+  if (dropped) {
+    GRAPHDB_COVER("shard.dropped_key_refused");
+    Refuse(v1::VERDICT_CONFLICT, "a constraint has changed since the transaction began");
+    return false;
+  }
   const bool own_nodes = (own_kinds & BitOf(kNodeWrite)) != 0;
   GRAPHDB_ASSIGN_OR_RETURN(
       const EdgeChanges edges,

@@ -17,6 +17,7 @@
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "core/shard/change_recorder.h"
+#include "core/shard/entry_key_sets.h"
 #include "core/shard/records.h"
 #include "core/shard/rewrites.h"
 #include "core/shard/shard_state_machine.h"
@@ -93,7 +94,6 @@ class Applier {
 
   // applier_collect.cc
   bool HasGarbageQueue() const { return FeaturesOf(state_).garbage_queue; }
-  void BeginGarbageQueue();
   // At this read floor there may be something to collect.
   void NoteCollectDue(Timestamp floor);
   // `adds` is as in ClientWrite.
@@ -155,9 +155,9 @@ class Applier {
   storage::SlotSet slots_;
   // An entry commits at most one transaction.
   ChangeRecorder recorder_{shard_, reader_, &state_, batch_};
-  std::vector<size_t> additions_;                          // as in DeriveContext
-  std::vector<storage::GarbageItem> garbage_;              // that the entry will queue
-  std::optional<std::vector<uint64_t>> sets_being_built_;  // read when first needed
+  std::vector<size_t> additions_;              // as in DeriveContext
+  std::vector<storage::GarbageItem> garbage_;  // that the entry will queue
+  EntryKeySets key_sets_{reader_, shard_, state_};
   bool notes_key_write_ = true;
   bool key_walk_scheduled_ = false;
 };

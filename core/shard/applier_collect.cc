@@ -11,7 +11,6 @@
 #include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
 #include "core/shard/index/build.h"
-#include "core/shard/index/follow.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/collect.h"
 #include "core/storage/element_keys.h"
@@ -51,13 +50,12 @@ absl::Status Applier::NoteClientWrite(absl::string_view key, Timestamp ts, bool 
 }
 
 // A build writes its keys without reading them, and nearly all are new. The exceptions are those
-// of clients and of repeated pages. One walk finds them for less than a seek or an item for each.
+// of clients and of repeated pages. Under cluster version 10, one walk finds them for less than a
+// seek or an item for each.
 absl::StatusOr<bool> Applier::LeaveToWalk(absl::string_view key) {
-  if (!storage::IsUniqueKey(key)) return false;
-  if (!sets_being_built_.has_value()) {
-    GRAPHDB_ASSIGN_OR_RETURN(sets_being_built_, KeySetsBeingBuilt(reader_, shard_));
-  }
-  if (!absl::c_linear_search(*sets_being_built_, GenerationOfKey(key))) return false;
+  if (!storage::IsUniqueKey(key) || FeaturesOf(state_).whole_builds) return false;
+  GRAPHDB_ASSIGN_OR_RETURN(const StoredKeySets* const sets, key_sets_.Get());
+  if (!sets->IsBeingBuilt(GenerationOfKey(key))) return false;
   if (!std::exchange(key_walk_scheduled_, true)) {
     ScheduleWalk(/*elements=*/false, &state_);
     PutState();
@@ -67,17 +65,7 @@ absl::StatusOr<bool> Applier::LeaveToWalk(absl::string_view key) {
 
 void Applier::NoteObsoleteKeys() {
   if (!HasGarbageQueue()) return NoteCollectDue(Timestamp(1));
-  ScheduleWalk(/*elements=*/false, &state_);
-}
-
-// One last walk finds the garbage that has no items, unless the shard knows that it has none.
-void Applier::BeginGarbageQueue() {
-  const bool has_garbage = state_.collect_due() != 0 || !state_.collect_after().empty();
-  state_.clear_collect_due();
-  state_.clear_collect_after();
-  if (has_garbage && !GRAPHDB_MUTANT("rule-L5.walks-at-upgrade")) {
-    ScheduleWalk(/*elements=*/true, &state_);
-  }
+  if (!DropsKeys(state_)) ScheduleWalk(/*elements=*/false, &state_);
 }
 
 absl::Status Applier::QueueGarbage(v1::ShardCommand::BodyCase kind) {
@@ -122,9 +110,12 @@ absl::Status Applier::CollectByQueue(storage::CollectOptions options) {
   if (!items.empty()) {
     GRAPHDB_COVER("shard.garbage_taken");
     result_->collect_cost = items.size();
+    GRAPHDB_RETURN_IF_ERROR(key_sets_.SortOutItems(options.floor, &items, &garbage_));
     GRAPHDB_ASSIGN_OR_RETURN(step,
                              storage::CollectItems(reader_, std::move(items), options, batch_));
   } else if (state_.collection().walk() != v1::CollectionState::NONE) {
+    GRAPHDB_ASSIGN_OR_RETURN(const bool waits, key_sets_.HoldsWalkBack());
+    if (waits) return absl::OkStatus();
     GRAPHDB_COVER("shard.garbage_walked");
     result_->collect_cost = options.entries_max;
     options.entries_max *= kVersionsWalkedPerItem;
@@ -132,7 +123,9 @@ absl::Status Applier::CollectByQueue(storage::CollectOptions options) {
     if (step.after.empty()) state_.mutable_collection()->clear_walk();
     state_.set_collect_after(std::move(step.after));
   }
-  if (!GRAPHDB_MUTANT("rule-L5.queues-what-is-left")) garbage_ = std::move(step.left);
+  if (!GRAPHDB_MUTANT("rule-L5.queues-what-is-left")) {
+    absl::c_move(step.left, std::back_inserter(garbage_));
+  }
   result_->collected = step.collected;
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "core/base/check.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
@@ -15,9 +16,11 @@
 #include "core/shard/index/build.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/follow.h"
+#include "core/shard/key_load.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
 #include "core/shard/run_target.h"
+#include "core/shard/stored_key_sets.h"
 #include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
@@ -60,6 +63,14 @@ void ControlCheck::Run(const v1::ShardControl& control, bool accepted) const {
   GRAPHDB_CHECK(!follows || is.import().copying() || is.indexes().key_generations().empty());
   GRAPHDB_CHECK(!is.has_runs() || is.import().step() == v1::IMPORT_COPY ||
                 (follows && is.live().through() == 0));
+  GRAPHDB_CHECK(!DropsKeys(was) || DropsKeys(is));
+  for (const v1::KeyLoad& load : is.indexes().key_loads()) {
+    GRAPHDB_CHECK(absl::c_linear_search(is.indexes().key_generations(), load.generation()));
+    GRAPHDB_CHECK(load.first_piece() <= load.open_end() && load.open_end() <= load.next_piece());
+    const bool has_run = load.first_piece() < load.open_end();
+    GRAPHDB_CHECK(has_run ||
+                  (!load.sealed() && (!load.ended() || load.open_end() == load.next_piece())));
+  }
   if (!accepted) {
     GRAPHDB_CHECK(same(was.live(), is.live()) && same(was.import(), is.import()));
     return CheckVersions({});
@@ -192,7 +203,7 @@ void ControlCheck::CheckRun(const v1::IngestRun& run) const {
   GRAPHDB_CHECK_EQ(is.runs().last(), run.run());
   if (was.runs().last() == run.run()) return;
   GRAPHDB_CHECK(is.indexes().key_generations().empty() && is.indexes().count_cursor().empty());
-  GRAPHDB_CHECK(!run.summary().unique_keys() ||
+  GRAPHDB_CHECK(!run.summary().unique_keys() || DropsKeys(is) ||
                 is.collection().walk() != v1::CollectionState::NONE);
   if (run.owner().stream() == 0) return;
   const v1::ShardDigest& added = run.summary().digest();
@@ -221,6 +232,7 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
   result_->reports_definitions = !control.brief() && (only_reports || of_migration);
   if (only_reports) return absl::OkStatus();
   const auto key_sets = state_.indexes().key_generations();
+  const uint64_t revision = state_.indexes().schema_revision();
   const bool imported = state_.import().copying();
   const auto before = CostlyChecksEnabled() ? std::optional(state_) : std::nullopt;
   GRAPHDB_ASSIGN_OR_RETURN(const bool accepted, RunControl(control));
@@ -236,6 +248,8 @@ absl::Status Applier::Control(const v1::ShardControl& control) {
     GRAPHDB_RETURN_IF_ERROR(ForgetImportedNodes(reader_, shard_, batch_));
   }
   if (copies && state_.has_indexes()) state_.mutable_indexes()->clear_scan_marks();
+  const bool follows = state_.indexes().schema_revision() != revision;
+  DropEndedKeyLoads(shard_, follows ? &control.schema() : nullptr, &state_, batch_);
   const auto is_kept = [this](uint64_t set) { return VouchesFor(state_.indexes(), set); };
   if (!std::all_of(key_sets.begin(), key_sets.end(), is_kept)) NoteObsoleteKeys();
   result_->control_refused = !accepted;
@@ -301,6 +315,8 @@ absl::StatusOr<bool> Applier::RunControl(const v1::ShardControl& control) {
       return true;
     case v1::ShardControl::kScanMark:
       return ApplyScanMark(reader_, shard_, control.scan_mark(), &state_);
+    case v1::ShardControl::kAddKeys:
+      return ApplyAddKeys(reader_, shard_, control.add_keys(), &state_, batch_);
     case v1::ShardControl::kListRetries:
       result_->list_retries = control.list_retries();
       return true;

@@ -68,7 +68,7 @@ absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
       state_.live().through() != 0) {
     state_.mutable_live()->set_stored_earlier(true);
   }
-  if (reaches(&Features::garbage_queue)) BeginGarbageQueue();
+  if (reaches(&Features::garbage_queue)) BeginGarbageQueue(&state_);
   if (reaches(&Features::large_schemas)) {
     GRAPHDB_RETURN_IF_ERROR(SplitSchemaIfLarge(reader_, shard_, state_.mutable_indexes(), batch_));
   }

@@ -79,6 +79,9 @@ struct Features {
   bool bulk_writes = version >= 11;
   bool forwarded_writes = version >= 11;   // a write of one node runs at its leader (rule T14)
   bool background_budget = version >= 11;  // a program paces the digest itself (rule W6)
+  // An index and a set of unique keys are each built by one sort (rules X1 and X7).
+  bool whole_builds = version >= 11;
+  bool dropped_keys = version >= 11;  // compaction removes the keys of a former set (rule X15)
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

@@ -28,6 +28,7 @@ absl::StatusOr<v1::ShardControlReply> ReadControlReply(ShardId shard, const env:
   reply.set_written(state->written());
   if (state->has_live()) *reply.mutable_live() = state->live();
   *reply.mutable_key_generations() = state->indexes().key_generations();
+  *reply.mutable_key_loads() = state->indexes().key_loads();
   reply.set_cluster_version(state->cluster_version());
   GRAPHDB_RETURN_IF_ERROR(ReportSchema(reader, shard, *state, &reply));
 

@@ -205,4 +205,13 @@ absl::StatusOr<bool> GarbageQueue::Count(size_t records_max) {
   return it->Valid();
 }
 
+void BeginGarbageQueue(v1::ShardStateRecord* state) {
+  const bool has_garbage = state->collect_due() != 0 || !state->collect_after().empty();
+  state->clear_collect_due();
+  state->clear_collect_after();
+  if (has_garbage && !GRAPHDB_MUTANT("rule-L5.walks-at-upgrade")) {
+    ScheduleWalk(/*elements=*/true, state);
+  }
+}
+
 }  // namespace graphdb::shard

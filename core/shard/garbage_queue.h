@@ -61,5 +61,8 @@ class GarbageQueue {
   v1::ShardStateRecord* const state_;
   env::KvBatch* const batch_;
 };
+// At the switch to cluster version 10. One last walk finds the garbage that has no items, unless
+// the shard knows that it has none.
+void BeginGarbageQueue(v1::ShardStateRecord* state);
 
 }  // namespace graphdb::shard

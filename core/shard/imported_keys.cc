@@ -10,10 +10,8 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
-#include "core/graph/index_key.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/elements.h"
-#include "core/shard/node_filter.h"
 #include "core/shard/records.h"
 #include "core/shard/unique_keys.h"
 #include "core/shard/validation.h"
@@ -35,23 +33,13 @@ bool IsSealedFor(const v1::ShardStateRecord& state, uint64_t token) {
          state.import().token() == token && state.import().step() == v1::IMPORT_SEAL;
 }
 
-// One for each set; empty where the node has no constrained value.
-absl::StatusOr<std::vector<std::string>> UniqueKeysOfNode(const KeySets& sets,
-                                                          absl::string_view key,
-                                                          std::optional<absl::string_view> record) {
-  std::vector<std::string> keys(static_cast<size_t>(sets.size()));
-  std::optional<graph::Node> node;
-  for (int i = 0; record.has_value() && i < sets.size(); ++i) {
-    GRAPHDB_ASSIGN_OR_RETURN(const bool applies, ElementHasLabel(key, *record, sets[i].label()));
-    if (!applies) continue;
-    if (!node.has_value()) {
-      GRAPHDB_ASSIGN_OR_RETURN(node, DecodeElement(key, *record));
-    }
-    const std::optional<std::string> exact =
-        graph::ExactKeyOf(node->properties, NamesOf(sets[i].properties()));
-    if (exact.has_value()) keys[static_cast<size_t>(i)] = UniqueKeyOf(*exact, sets[i].generation());
-  }
-  return keys;
+// Unset if the node has no constrained value.
+absl::StatusOr<std::optional<Hash128>> HashInSet(const v1::KeySet& set, absl::string_view key,
+                                                 std::optional<absl::string_view> record) {
+  if (!record.has_value()) return std::nullopt;
+  GRAPHDB_ASSIGN_OR_RETURN(const bool applies, ElementHasLabel(key, *record, set.label()));
+  if (!applies) return std::nullopt;
+  return HashOfValues(*record, set.properties());
 }
 
 absl::StatusOr<std::optional<std::string>> LiveValueAt(const env::KvReader& reader,
@@ -66,14 +54,14 @@ absl::StatusOr<std::optional<std::string>> LiveValueAt(const env::KvReader& read
 
 absl::Status ForEachKeyChange(const KeySets& sets, const NodeChange& node,
                               absl::FunctionRef<void(std::string key, bool taken)> visit) {
-  GRAPHDB_ASSIGN_OR_RETURN(auto before, UniqueKeysOfNode(sets, node.key, node.before));
-  GRAPHDB_ASSIGN_OR_RETURN(auto after, UniqueKeysOfNode(sets, node.key, node.after));
-  for (size_t i = 0; i < before.size(); ++i) {
-    if (before[i] == after[i]) continue;
-    if (!before[i].empty() && !GRAPHDB_MUTANT("rule-X12.releases-keys")) {
-      visit(std::move(before[i]), /*taken=*/false);
+  for (const v1::KeySet& set : sets) {
+    GRAPHDB_ASSIGN_OR_RETURN(const auto before, HashInSet(set, node.key, node.before));
+    GRAPHDB_ASSIGN_OR_RETURN(const auto after, HashInSet(set, node.key, node.after));
+    if (before == after) continue;
+    if (before.has_value() && !GRAPHDB_MUTANT("rule-X12.releases-keys")) {
+      visit(storage::UniqueKey(*before, set.generation()), /*taken=*/false);
     }
-    if (!after[i].empty()) visit(std::move(after[i]), /*taken=*/true);
+    if (after.has_value()) visit(storage::UniqueKey(*after, set.generation()), /*taken=*/true);
   }
   return absl::OkStatus();
 }

@@ -190,7 +190,8 @@ TEST(RestoredDataTest, GoldenBytes) {
   EXPECT_EQ(absl::BytesToHexString(RestoredDataKey()), "00005a64657269766564");
   EXPECT_EQ(absl::BytesToHexString(EncodeRestoredData(data)),
             "0101610200000000000000010301080103013001");
-  const RestoredRow entry = RowOfEntry(Slot(258), LabelPrefix(ShardId(7), "A"), "x");
+  RestoredRow entry;
+  MakeRowOfEntry(Slot(258), LabelPrefix(ShardId(7), "A"), "x", &entry);
   EXPECT_EQ(absl::BytesToHexString(entry.first), "00005a726f77732f4c000141");
   EXPECT_EQ(absl::BytesToHexString(entry.second), "010278");
   const RestoredRow count = RowOfCount(Slot(1), {{Counted::kNodes, "A"}, -1}, Timestamp(2), 3);

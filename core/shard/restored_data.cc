@@ -121,11 +121,14 @@ absl::StatusOr<std::optional<RestoredData>> ReadRestoredData(const env::KvReader
 
 storage::KeyRange RestoredRows() { return storage::PrefixRange(storage::NodeLocalKey(kRowsName)); }
 
-RestoredRow RowOfEntry(Slot slot, absl::string_view entry, absl::string_view value) {
-  RestoredRow row = StartRestoredRow(slot, storage::TagOfKey(entry));
-  absl::StrAppend(&row.first, entry.substr(kShardKeyHeadBytes));
-  absl::StrAppend(&row.second, value);
-  return row;
+void MakeRowOfEntry(Slot slot, absl::string_view entry, absl::string_view value, RestoredRow* row) {
+  constexpr size_t kTagAt = storage::kKeyHeadBytes + kRowsName.size();
+  if (row->first.empty()) *row = StartRestoredRow(slot, storage::TagOfKey(entry));
+  row->first.resize(kTagAt + 1 + entry.size() - kShardKeyHeadBytes);
+  row->first[kTagAt] = static_cast<char>(storage::TagOfKey(entry));
+  absl::c_copy(entry.substr(kShardKeyHeadBytes), &row->first[kTagAt + 1]);
+  row->second.resize(kRowSlotBytes + value.size());
+  absl::c_copy(value, StoreBig(row->second.data(), slot.value()));
 }
 
 RestoredRow RowOfCount(Slot slot, const CountMap::value_type& count, Timestamp to_seq,

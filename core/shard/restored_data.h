@@ -52,8 +52,9 @@ absl::StatusOr<std::optional<RestoredData>> ReadRestoredData(const env::KvReader
 
 storage::KeyRange RestoredRows();
 using RestoredRow = std::pair<std::string, std::string>;
-// `entry` is the key of an index entry on any shard.
-RestoredRow RowOfEntry(Slot slot, absl::string_view entry, absl::string_view value);
+// `entry` is the key of an index entry on any shard. `row` is empty, or was made by an earlier
+// call.
+void MakeRowOfEntry(Slot slot, absl::string_view entry, absl::string_view value, RestoredRow* row);
 // A count is the sum of its rows. `to_seq` and `number` make the key unique.
 RestoredRow RowOfCount(Slot slot, const CountMap::value_type& count, Timestamp to_seq,
                        uint64_t number);

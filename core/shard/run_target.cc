@@ -14,6 +14,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/live_side.h"
+#include "core/shard/stored_key_sets.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
@@ -80,7 +81,7 @@ absl::StatusOr<bool> RunTarget::Ingest(const v1::IngestRun& run) {
   *state_->mutable_runs()->mutable_owner() = run.owner();
   state_->mutable_runs()->set_last(run.run());
   // The collector removes unique keys that no constraint comes to use.
-  if (summary.unique_keys()) ScheduleWalk(/*elements=*/false, state_);
+  if (summary.unique_keys() && !DropsKeys(*state_)) ScheduleWalk(/*elements=*/false, state_);
   if (run.owner().stream() != 0) AddToFollower(summary);
   if (!state_->has_indexes()) return true;
   state_->mutable_indexes()->clear_key_generations();  // the nodes may lack their keys (rule X7)

@@ -9,6 +9,8 @@
 #include "core/base/hash128.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
+#include "core/graph/codec.h"
+#include "core/graph/index_key.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::shard {
@@ -62,6 +64,17 @@ uint64_t GenerationOfKey(absl::string_view unique_key) {
 
 std::string UniqueKeyOf(absl::string_view exact, uint64_t generation) {
   return storage::UniqueKey(KeyedHash128(kUniqueHashKey, exact), generation);
+}
+
+absl::StatusOr<std::optional<Hash128>> HashOfValues(
+    absl::string_view record, const google::protobuf::RepeatedPtrField<std::string>& properties) {
+  std::string exact;
+  for (const std::string& name : properties) {
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value, graph::DecodeNodeProperty(record, name));
+    if (value.is_null()) return std::nullopt;
+    graph::AppendExactKey(value, &exact);
+  }
+  return KeyedHash128(kUniqueHashKey, exact);
 }
 
 std::string EncodeHolder(ElementId node) {

@@ -8,12 +8,14 @@
 // Pure functions; thread-safe.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/hash128.h"
 #include "core/base/ids.h"
 #include "core/env/kv_engine.h"
 #include "proto/records.pb.h"
@@ -23,12 +25,19 @@ namespace graphdb::shard {
 // One revision of the schema adds at most this many sets.
 inline constexpr uint32_t kSetsPerRevision = 256;
 
+// The *position* of a unique key is its slot and its hash, which follow its tag.
+inline constexpr size_t kKeyPositionBytes = 2 + 16;
+
 // Of the key set number `n` that a revision of the schema adds.
 uint64_t KeyGeneration(uint64_t revision, uint32_t n);
 uint64_t GenerationOfKey(absl::string_view unique_key);
 
 // `exact` is a result of graph::ExactKeyOf. The slot does not depend on the generation.
 std::string UniqueKeyOf(absl::string_view exact, uint64_t generation);
+
+// The hash in the unique key of a node, whatever its labels are. Unset if it lacks a property.
+absl::StatusOr<std::optional<Hash128>> HashOfValues(
+    absl::string_view record, const google::protobuf::RepeatedPtrField<std::string>& properties);
 
 std::string EncodeHolder(ElementId node);
 // Unset for a blank.

@@ -107,15 +107,18 @@ TEST(LateBlankTest, ALateCopyIsRefusedAfterTheSetIsRemoved) {
   for (const v1::TxnPart& part : {Blank(), with_edge}) {
     EXPECT_TRUE(HoldsAndIsGuarded("rule-T1.late-copy-of-blanks", [&part] {
       Machine machine;
-      CommitAndRemoveSet(&machine, part, kNewestClusterVersion);
+      CommitAndRemoveSet(&machine, part, VersionWith(&Features::garbage_queue));
       return machine.Prepare(10, part) == v1::VERDICT_CONFLICT;
     }));
+    Machine newest;
+    CommitAndRemoveSet(&newest, part, kNewestClusterVersion);
+    EXPECT_EQ(newest.Prepare(10, part), v1::VERDICT_CONFLICT);
   }
 }
 
 TEST(LateBlankTest, TheBlankGoesWhenTheFloorReachesIt) {
   Machine machine;
-  CommitAndRemoveSet(&machine, Blank(), kNewestClusterVersion);
+  CommitAndRemoveSet(&machine, Blank(), VersionWith(&Features::garbage_queue));
   machine.RaiseFloors(1000, 0, 1000);
   machine.Collect(100);
   EXPECT_FALSE(machine.HasVersion(KeyOfNumber(1), 11));

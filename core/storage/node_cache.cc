@@ -50,11 +50,12 @@ bool NodeCache::Keeps(absl::string_view key) {
          (key.size() == kUniqueKeyBytes && IsUniqueKey(key));
 }
 
-NodeCache::Key NodeCache::KeyOf(absl::string_view key) {
+NodeCache::Key NodeCache::KeyOf(absl::string_view key) const {
   GRAPHDB_CHECK_SIM(Keeps(key)) << DescribeKey(key);
   Key out;
   out.slot = static_cast<uint16_t>(SlotOfKey(key).value() % kSlotCount);
   out.unique = key.size() == kUniqueKeyBytes;
+  if (out.unique) out.epoch = unique_epoch_;
   for (size_t i = 0; i < (out.unique ? out.words.size() : 1); ++i) {
     out.words[i] = LoadBig64(key.data() + kSlotPrefixBytes + i * sizeof(uint64_t));
   }
@@ -180,6 +181,7 @@ std::unique_ptr<NodeCache> NodeCache::Lend(const std::vector<std::string>& keys)
   const size_t bytes = std::clamp(keys.size() * kLentBytesPerKey, generation_bytes_,
                                   generation_bytes_ * partitions_.size());
   std::unique_ptr<NodeCache> lent(new NodeCache(1, bytes));
+  lent->unique_epoch_ = unique_epoch_;
   Partition& copies = lent->partitions_.front();
   for (const std::string& key : keys) {
     const Versioned* const version = Keeps(key) ? Find(key) : nullptr;

@@ -49,6 +49,8 @@ class NodeCache {
   void Insert(absl::string_view key, Versioned newest) { Insert(KeyOf(key), std::move(newest)); }
   void OnBatch(const env::KvBatch& batch);
   void Clear();
+  // As Clear for the unique keys alone, in constant time.
+  void ForgetUniqueKeys() { ++unique_epoch_; }
 
   // Returns a cache with the entries of `keys`, for a worker that reads a snapshot of the engine's
   // present state.
@@ -61,6 +63,7 @@ class NodeCache {
  private:
   struct Key {
     std::array<uint64_t, 3> words = {};  // what follows the slot
+    uint32_t epoch = 0;                  // of a unique key
     uint16_t slot = 0;
     bool unique = false;
 
@@ -82,7 +85,7 @@ class NodeCache {
   NodeCache(size_t partitions, size_t generation_bytes)
       : partitions_(partitions), generation_bytes_(generation_bytes) {}
 
-  static Key KeyOf(absl::string_view key);
+  Key KeyOf(absl::string_view key) const;
   size_t PartitionOf(const Key& key) const { return key.slot * partitions_.size() / kSlotCount; }
   const Versioned* Find(const Key& key);
   void Insert(const Key& key, Versioned newest);
@@ -93,7 +96,8 @@ class NodeCache {
 
   std::vector<Partition> partitions_;
   const size_t generation_bytes_;
-  uint64_t changes_ = 0;  // of a lent cache: those of its lender at Lend
+  uint64_t changes_ = 0;       // of a lent cache: those of its lender at Lend
+  uint32_t unique_epoch_ = 0;  // entries of earlier ones are not found, and are evicted in time
   bool lent_ = false;
   std::vector<Key> inserted_;  // only in a lent cache
 };

@@ -1,5 +1,6 @@
 #include "core/storage/packed_versions.h"
 
+#include "absl/algorithm/container.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
 #include "core/storage/keys.h"
@@ -11,6 +12,16 @@ void PackVersion(const VersionView& version, std::string* packed) {
   PutVarint64(packed, version.ts.value());
   packed->push_back(version.tombstone ? 1 : 0);
   if (!version.tombstone) PutBytes(packed, version.value);
+}
+
+void EngineVersion::Assign(const VersionView& version) {
+  const absl::string_view record = version.tombstone ? absl::string_view() : version.value;
+  key_bytes_ = version.key.size() + sizeof(uint64_t);
+  value_bytes_ = 1 + record.size();
+  if (bytes_.size() < key_bytes_ + value_bytes_) bytes_.resize(key_bytes_ + value_bytes_);
+  char* const value = StoreBig(absl::c_copy(version.key, bytes_.data()), ~version.ts.value());
+  *value = version.tombstone ? 0 : 1;
+  absl::c_copy(record, value + 1);
 }
 
 absl::Status ForEachVersion(absl::string_view packed,

@@ -70,6 +70,11 @@ class WriteBackTable final : public env::KvEngine {
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
     return engine_.NewSorter(memory_bytes);
   }
+  // After a failed drain the node stops, and no further filter matters.
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override {
+    const bool drained = filter == nullptr || Drain().ok();
+    engine_.DropInCompaction(shard, drained ? std::move(filter) : nullptr);
+  }
   void Verify(env::KvVerification what, Done done) override {
     engine_.Verify(std::move(what), std::move(done));
   }

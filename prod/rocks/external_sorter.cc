@@ -14,91 +14,26 @@
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
+#include "prod/rocks/entry_sort.h"
 
 namespace graphdb::prod {
 namespace {
 
-// An entry is the sizes of its key and value, four bytes each, then the key, then the value.
-constexpr size_t kHeadBytes = 8;
+using sorting::EntryBytes;
+using sorting::EntryRef;
+using sorting::KeyOf;
+using sorting::kHeadBytes;
+using sorting::ValueOf;
+
 constexpr size_t kWriteBytes = size_t{256} << 10;
 constexpr size_t kRunsPerDoubling = 8;
+constexpr size_t kSpareEntriesDivisor = 8;
 // A buffer is far larger than the processor's cache, so the loops over it fetch ahead.
 constexpr ptrdiff_t kPrefetchBytes = 2048;
 constexpr size_t kPrefetchEntries = 16;
 constexpr ptrdiff_t kUsualEntryBytes = 56;
-constexpr size_t kPrefixBytes = 2 * sizeof(uint64_t);
-// Fewer entries than this, and keys that are alike for longer, are sorted by comparing whole keys.
-constexpr ptrdiff_t kGroupEntriesMin = 16;
-constexpr size_t kGroupOffsetMax = 4 * kPrefixBytes;
 
-size_t EntryBytes(const char* entry) {
-  return kHeadBytes + LoadFixed32(entry) + LoadFixed32(entry + 4);
-}
-absl::string_view KeyOf(const char* entry) { return {entry + kHeadBytes, LoadFixed32(entry)}; }
-absl::string_view ValueOf(const char* entry) {
-  return {entry + kHeadBytes + LoadFixed32(entry), LoadFixed32(entry + 4)};
-}
-
-// An entry with the first 16 bytes of its key as numbers, which decide most comparisons.
-struct EntryRef {
-  uint64_t high = 0;
-  uint64_t low = 0;
-  const char* entry = nullptr;
-
-  // The numbers begin at `offset` of the key. Only references with the same offset are comparable.
-  static EntryRef Of(const char* entry, size_t offset = 0) {
-    absl::string_view key = KeyOf(entry);
-    key.remove_prefix(std::min(offset, key.size()));
-    char padded[kPrefixBytes] = {};
-    const char* prefix = key.data();
-    if (key.size() < sizeof(padded)) {
-      std::memcpy(padded, key.data(), key.size());
-      prefix = padded;
-    }
-    return {LoadBig64(prefix), LoadBig64(prefix + 8), entry};
-  }
-
-  // Keys ascend; the values of one key descend.
-  friend bool operator<(const EntryRef& a, const EntryRef& b) {
-    if (a.high != b.high) return a.high < b.high;
-    if (a.low != b.low) return a.low < b.low;
-    const int order = KeyOf(a.entry).compare(KeyOf(b.entry));
-    return order != 0 ? order < 0 : ValueOf(a.entry) > ValueOf(b.entry);
-  }
-};
-
-// Index entries begin alike, and comparing whole keys misses the processor's cache. So entries with
-// equal numbers are sorted by the next bytes of their keys, which are fetched once.
-void SortEntries(std::vector<EntryRef>* entries) {
-  struct Group {
-    EntryRef* begin;
-    EntryRef* end;
-    size_t offset;
-  };
-  const auto by_numbers = [](const EntryRef& a, const EntryRef& b) {
-    return a.high != b.high ? a.high < b.high : a.low < b.low;
-  };
-  std::vector<Group> groups = {{entries->data(), entries->data() + entries->size(), 0}};
-  while (!groups.empty()) {
-    const Group group = groups.back();
-    groups.pop_back();
-    std::sort(group.begin, group.end, by_numbers);
-    for (EntryRef* first = group.begin; first != group.end;) {
-      EntryRef* end = first + 1;
-      while (end != group.end && !by_numbers(*first, *end)) ++end;
-      if (end - first >= kGroupEntriesMin && group.offset < kGroupOffsetMax) {
-        const size_t offset = group.offset + kPrefixBytes;
-        for (EntryRef* ref = first; ref != end; ++ref) *ref = EntryRef::Of(ref->entry, offset);
-        groups.push_back({first, end, offset});
-      } else if (end - first > 1) {
-        std::sort(first, end);
-      }
-      first = end;
-    }
-  }
-}
-
-constexpr auto kIsLater = [](const auto* a, const auto* b) { return b->current() < a->current(); };
+constexpr auto kIsLater = [](const auto* a, const auto* b) { return b->IsBefore(*a); };
 
 // Restores a heap whose first element has changed. Unlike std::pop_heap with std::push_heap, it
 // stops at once if that element is still the first, as it is while one run supplies many keys.
@@ -121,8 +56,26 @@ absl::Status IoError(absl::string_view action, const std::string& file, int erro
 }  // namespace
 
 struct ExternalSorter::Buffer {
-  std::string entries;
+  // Forgets the entries.
+  void Reserve(size_t bytes) {
+    size = count = 0;
+    if (bytes <= capacity) return;
+    entries.reset();
+    entries = std::make_unique_for_overwrite<char[]>(bytes);
+    capacity = bytes;
+  }
+
+  std::unique_ptr<char[]> entries;
+  size_t capacity = 0;
+  size_t size = 0;
+  size_t count = 0;
+};
+
+// What the second thread needs to write a run.
+struct ExternalSorter::Workspace {
   std::vector<EntryRef> order;
+  std::vector<EntryRef> scratch;
+  std::string out = std::string(kWriteBytes, '\0');
 };
 
 // Reads the entries of one run from an offset on.
@@ -137,7 +90,14 @@ class ExternalSorter::RunReader {
     if (at_ == buffer_.size() && offset_ == end_) return false;
     if (!Need(kHeadBytes) || !Need(EntryBytes(buffer_.data() + at_))) return false;
     current_ = EntryRef::Of(buffer_.data() + at_);
+    further_ = EntryRef::Of(current_.entry, sorting::kPrefixBytes);
     return true;
+  }
+  // Index entries begin alike, so the first 32 bytes of the keys are compared as numbers.
+  bool IsBefore(const RunReader& other) const {
+    if (current_.high != other.current_.high) return current_.high < other.current_.high;
+    if (current_.low != other.current_.low) return current_.low < other.current_.low;
+    return further_ < other.further_;
   }
   const EntryRef& current() const { return current_; }
   const absl::Status& status() const { return status_; }
@@ -164,6 +124,7 @@ class ExternalSorter::RunReader {
   std::string buffer_;
   size_t at_ = 0;
   EntryRef current_;
+  EntryRef further_;
   absl::Status status_;
 };
 
@@ -183,9 +144,8 @@ ExternalSorter::ExternalSorter(std::string file, int descriptor, const Limits& l
       run_bytes_(limits.first_run_bytes),
       filling_(std::make_unique<Buffer>()),
       writing_(std::make_unique<Buffer>()),
-      written_(limits.read_buffer_bytes) {
-  filling_->entries.reserve(run_bytes_);
-}
+      workspace_(std::make_unique<Workspace>()),
+      written_(limits.read_buffer_bytes) {}
 
 ExternalSorter::~ExternalSorter() {
   AwaitRun().IgnoreError();
@@ -194,23 +154,26 @@ ExternalSorter::~ExternalSorter() {
 
 absl::Status ExternalSorter::Add(absl::string_view key, absl::string_view value) {
   const size_t bytes = kHeadBytes + key.size() + value.size();
-  if (filling_->entries.size() + bytes > run_bytes_) GRAPHDB_RETURN_IF_ERROR(StartRun());
-  std::string& entries = filling_->entries;
-  PutFixed64(&entries, uint64_t{value.size()} << 32 | key.size());
-  entries.append(key.data(), key.size());
-  entries.append(value.data(), value.size());
+  if (filling_->size + bytes > filling_->capacity) {
+    GRAPHDB_RETURN_IF_ERROR(StartRun());
+    filling_->Reserve(std::max(run_bytes_, bytes));
+  }
+  char* const entry = filling_->entries.get() + filling_->size;
+  StoreFixed64(entry, uint64_t{value.size()} << 32 | key.size());
+  std::ranges::copy(value, std::ranges::copy(key, entry + kHeadBytes).out);
+  filling_->size += bytes;
+  ++filling_->count;
   return absl::OkStatus();
 }
 
 absl::Status ExternalSorter::StartRun() {
   GRAPHDB_RETURN_IF_ERROR(AwaitRun());
-  if (filling_->entries.empty()) return absl::OkStatus();
+  if (filling_->size == 0) return absl::OkStatus();
   if ((runs_.size() + 1) % kRunsPerDoubling == 0) {
     run_bytes_ = std::min(2 * run_bytes_, limits_.run_bytes_max);
   }
   std::swap(filling_, writing_);
-  filling_->entries.clear();
-  filling_->entries.reserve(run_bytes_);
+  filling_->Reserve(0);
   writer_ = std::async(std::launch::async, [this] { return WriteRun(writing_.get()); });
   return absl::OkStatus();
 }
@@ -224,35 +187,48 @@ absl::Status ExternalSorter::Finish() {
   GRAPHDB_RETURN_IF_ERROR(AwaitRun());
   filling_.reset();
   writing_.reset();
+  workspace_.reset();
   return absl::OkStatus();
 }
 
 absl::Status ExternalSorter::WriteRun(Buffer* buffer) {
-  buffer->order.clear();
-  const char* const end = buffer->entries.data() + buffer->entries.size();
-  for (const char* entry = buffer->entries.data(); entry < end; entry += EntryBytes(entry)) {
-    __builtin_prefetch(entry + std::min(kPrefetchBytes, end - entry));
-    buffer->order.push_back(EntryRef::Of(entry));
+  std::vector<EntryRef>& order = workspace_->order;
+  if (order.capacity() < buffer->count) {
+    // With some room, because the next run of the same size may have a few more entries.
+    for (std::vector<EntryRef>* const refs : {&order, &workspace_->scratch}) {
+      *refs = std::vector<EntryRef>();
+      refs->reserve(buffer->count + buffer->count / kSpareEntriesDivisor);
+    }
   }
-  SortEntries(&buffer->order);
+  order.clear();
+  const char* const end = buffer->entries.get() + buffer->size;
+  for (const char* entry = buffer->entries.get(); entry < end; entry += EntryBytes(entry)) {
+    __builtin_prefetch(entry + std::min(kPrefetchBytes, end - entry));
+    order.push_back(EntryRef::Of(entry));
+  }
+  workspace_->scratch.resize(order.size());
+  sorting::SortEntries(order, workspace_->scratch);
   Run run;
-  std::string out;
-  const std::vector<EntryRef>& order = buffer->order;
+  char* const out = workspace_->out.data();
+  size_t used = 0;  // of `out`
   for (size_t i = 0; i < order.size(); ++i) {
     const char* const ahead = order[std::min(i + kPrefetchEntries, order.size() - 1)].entry;
     __builtin_prefetch(ahead);
     __builtin_prefetch(ahead + std::min(kUsualEntryBytes, end - ahead));
     const EntryRef& ref = order[i];
-    const uint64_t offset = written_.size() + out.size();
+    const uint64_t offset = written_.size() + used;
     if (run.index.empty() || offset - run.index.back().offset >= limits_.index_step_bytes) {
       run.index.push_back({std::string(KeyOf(ref.entry)), offset});
     }
-    out.append(ref.entry, EntryBytes(ref.entry));
-    if (out.size() < kWriteBytes) continue;
-    GRAPHDB_RETURN_IF_ERROR(Append(out));
-    out.clear();
+    const size_t bytes = EntryBytes(ref.entry);
+    if (used + bytes > kWriteBytes) GRAPHDB_RETURN_IF_ERROR(Append({out, std::exchange(used, 0)}));
+    if (bytes > kWriteBytes) {
+      GRAPHDB_RETURN_IF_ERROR(Append({ref.entry, bytes}));
+    } else {
+      std::memcpy(out + std::exchange(used, used + bytes), ref.entry, bytes);
+    }
   }
-  GRAPHDB_RETURN_IF_ERROR(Append(out));
+  GRAPHDB_RETURN_IF_ERROR(Append({out, used}));
   run.end = written_.size();
   runs_.push_back(std::move(run));
   return absl::OkStatus();

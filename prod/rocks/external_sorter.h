@@ -9,7 +9,8 @@
 // a run, while Add fills the other buffer. Merge reads one key range of all runs.
 //
 // Invariants:
-//   1. Memory use is two buffers, one read buffer per run and running Merge, and one index key
+//   1. Memory use is two buffers, 48 bytes for each entry of one of them, one read buffer per run
+//   and running Merge, and one index key
 //      for every `index_step_bytes` of entries, and one checksum for every read buffer of them.
 //   2. The temporary file has no name once Create has returned, so no exit leaves it behind.
 //   3. No byte of the file is used before it has been compared with its checksum.
@@ -41,7 +42,7 @@ class ExternalSorter {
     // Runs start small, so that the second thread has work early, and grow with the input, so
     // that there are few to merge.
     size_t first_run_bytes = size_t{8} << 20;
-    size_t run_bytes_max = size_t{96} << 20;
+    size_t run_bytes_max = size_t{64} << 20;
     size_t index_step_bytes = size_t{256} << 10;
     size_t read_buffer_bytes = size_t{32} << 10;
   };
@@ -89,6 +90,7 @@ class ExternalSorter {
 
  private:
   struct Buffer;
+  struct Workspace;
   struct IndexEntry {
     std::string key;
     uint64_t offset = 0;
@@ -109,8 +111,9 @@ class ExternalSorter {
   const Limits limits_;
   size_t run_bytes_;
   std::unique_ptr<Buffer> filling_;
-  // These three belong to the second thread while `writer_` is valid.
+  // These four belong to the second thread while `writer_` is valid.
   std::unique_ptr<Buffer> writing_;
+  std::unique_ptr<Workspace> workspace_;
   std::vector<Run> runs_;
   PieceChecksums written_;
   std::future<absl::Status> writer_;

@@ -29,13 +29,6 @@ constexpr uint64_t kEntriesPerTombstoneMax = 5;
 constexpr uint64_t kQuietPeriods = 10;
 constexpr uint64_t kBusyPeriods = 300;
 
-// A full disk stops the node, so optional work must not fill it.
-bool HasRoom(rocksdb::DB& db, uint64_t output_bytes = 0) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(db.GetName(), error);
-  return !error && space.available >= kFreeBytesMin + output_bytes;
-}
-
 struct EntryCounts {
   uint64_t entries = 0;  // including the tombstones
   uint64_t tombstones = 0;
@@ -57,6 +50,12 @@ EntryCounts CountEntries(rocksdb::DB& db) {
 }
 
 }  // namespace
+
+bool HasRoomToCompact(rocksdb::DB& db, uint64_t output_bytes) {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(db.GetName(), error);
+  return !error && space.available >= kFreeBytesMin + output_bytes;
+}
 
 IdleCompaction::IdleCompaction(rocksdb::DB& db, std::function<void()> done)
     : db_(db),
@@ -102,7 +101,7 @@ bool IdleCompaction::Compact() {
   uint64_t running = 0;
   if (!db_.GetIntProperty(Properties::kNumRunningCompactions, &running) || running > 0)
     return false;
-  if (!HasRoom(db_) || !db_.Flush(rocksdb::FlushOptions()).ok()) return true;
+  if (!HasRoomToCompact(db_) || !db_.Flush(rocksdb::FlushOptions()).ok()) return true;
   rocksdb::ColumnFamilyMetaData shape;
   db_.GetColumnFamilyMetaData(&shape);
   std::vector<std::string> files;
@@ -127,7 +126,7 @@ bool IdleCompaction::DropTombstones() {
   // Its input may stay until all of the output has been written.
   uint64_t table_bytes = 0;
   db_.GetIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &table_bytes);
-  if (!HasRoom(db_, table_bytes)) return false;
+  if (!HasRoomToCompact(db_, table_bytes)) return false;
   rocksdb::CompactRangeOptions options;
   options.exclusive_manual_compaction = false;
   // A file that is only moved to the last level would keep its tombstones.

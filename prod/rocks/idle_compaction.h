@@ -22,6 +22,9 @@
 
 namespace graphdb::prod {
 
+// A full disk stops the node, so optional work must not fill it.
+bool HasRoomToCompact(rocksdb::DB& db, uint64_t output_bytes = 0);
+
 class IdleCompaction {
  public:
   // `done` is called on that thread after each compaction.

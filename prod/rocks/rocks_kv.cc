@@ -37,6 +37,7 @@
 #include "prod/rocks/iterator_pool.h"
 #include "prod/rocks/manifest_guard.h"
 #include "prod/rocks/nowait_files.h"
+#include "prod/rocks/obsolete_keys.h"
 #include "prod/rocks/read_watch.h"
 #include "prod/rocks/rocks_common.h"
 #include "prod/rocks/stall_watch.h"
@@ -379,6 +380,7 @@ struct RocksKv::Impl {
   std::shared_ptr<Tokens> tokens = std::make_shared<Tokens>();
   std::shared_ptr<StallWatch> stalls;  // null unless Options::reports_stalls
   std::shared_ptr<CompactionPacer> pacer = std::make_shared<CompactionPacer>();
+  std::shared_ptr<ObsoleteKeys> obsolete = std::make_shared<ObsoleteKeys>();
   std::unique_ptr<rocksdb::DB> db;
   IteratorPool::OpenCursors cursors;
   std::optional<IteratorPool> iterators;
@@ -412,6 +414,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   rocks.listeners.push_back(
       std::make_shared<FlushListener>(options.post, impl->tokens, &impl->manifest));
   rocks.listeners.push_back(std::make_shared<CompactionPriority>());
+  rocks.compaction_filter_factory = impl->obsolete;
   rocks.rate_limiter = impl->pacer;
   rocks.listeners.push_back(impl->pacer);
   if (options.reports_stalls) {
@@ -440,6 +443,7 @@ absl::StatusOr<std::unique_ptr<RocksKv>> RocksKv::Open(Options options) {
   RemoveLoads(env, options.folder);
   if (options.reclaims_ranges) impl->reclaims.emplace();
   impl->iterators.emplace(*db, impl->cursors, nullptr);
+  impl->obsolete->Start(*db, [&iterators = *impl->iterators] { iterators.Outdate(); });
   if (options.queues_large_writes) {
     impl->queue.emplace([db](const env::KvBatch& batch) { return WriteTo(*db, batch); },
                         std::bind_front(&Impl::OnWritten, impl.get()));
@@ -457,6 +461,7 @@ RocksKv::RocksKv(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 RocksKv::~RocksKv() {
   impl_->tokens->alive = false;
   impl_->pacer->SetShare(0);
+  impl_->obsolete->Stop();
   impl_->urgent.verifier->Cancel();
   impl_->throttled.verifier->Cancel();
   if (impl_->reclaims.has_value()) impl_->db->DisableManualCompaction();
@@ -520,6 +525,11 @@ RocksKv::Statistics RocksKv::statistics() const {
 absl::Status RocksKv::Ingest(const std::vector<std::string>& files) {
   GRAPHDB_RETURN_IF_ERROR(impl_->AwaitAll());
   return impl_->Ingest(files);
+}
+
+// After a failed write the node stops, and no further filter matters.
+void RocksKv::DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) {
+  impl_->obsolete->Set(shard, impl_->AwaitAll().ok() ? std::move(filter) : nullptr);
 }
 
 void RocksKv::Verify(env::KvVerification what, Done done) {

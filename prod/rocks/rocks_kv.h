@@ -73,6 +73,7 @@ class RocksKv : public env::KvEngine {
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override;
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override;
   void Verify(env::KvVerification what, Done done) override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,

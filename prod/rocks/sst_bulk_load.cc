@@ -14,6 +14,7 @@
 #include "core/base/check.h"
 #include "core/base/status_macros.h"
 #include "prod/rocks/rocks_common.h"
+#include "prod/rocks/table_load.h"
 
 namespace graphdb::prod {
 namespace {
@@ -34,10 +35,7 @@ struct Table {
 rocksdb::Options TableOptions() {
   RocksKv::Options engine;
   engine.block_cache_bytes = kBlockCacheBytes;
-  rocksdb::Options options = EngineOptions(engine);
-  // SstFileWriter would choose the bottom level's zstd, which takes several times as long.
-  options.bottommost_compression = options.compression;
-  return options;
+  return EngineOptions(engine);
 }
 
 // Writes ascending entries into table files of a bounded size.
@@ -54,7 +52,8 @@ class TableWriter {
     }
     if (!writer_.has_value()) {
       // The files are read back at once, so they should stay in the page cache.
-      writer_.emplace(rocksdb::EnvOptions(), options_, /*column_family=*/nullptr,
+      writer_.emplace(rocksdb::EnvOptions(), OptionsOfLoad(options_, key),
+                      /*column_family=*/nullptr,
                       /*invalidate_page_cache=*/false);
       GRAPHDB_RETURN_IF_ERROR(
           ToStatus(writer_->Open(absl::StrCat(prefix_, tables_.size(), ".sst"))));

@@ -14,6 +14,9 @@
 
 namespace graphdb::prod {
 
+// The options for a table file that is written outside the engine and begins with `first_key`.
+rocksdb::Options OptionsOfLoad(rocksdb::Options engine, absl::string_view first_key);
+
 class TableLoad final : public env::SortedLoad {
  public:
   // The names of the files begin with `prefix`.

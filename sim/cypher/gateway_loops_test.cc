@@ -8,6 +8,7 @@
 
 #include "core/cluster/node/node.h"
 #include "sim/cypher/test_cluster.h"
+#include "sim/scenario/run_thresholds.h"
 
 namespace graphdb::sim {
 namespace {
@@ -37,6 +38,10 @@ class GatewayLoopsTest : public testing::Test {
 };
 
 TEST_F(GatewayLoopsTest, AStoppedStatementNoLongerWaitsForItsIndex) {
+  NodeKnobs slow_build;
+  slow_build.thresholds["build-pause-steps"] = 1;
+  RunThresholds thresholds(slow_build);
+  thresholds.Activate();
   for (int i = 0; i < 4; ++i) cluster_.Query("UNWIND range(1, 10000) AS i CREATE (:A {a: i})");
   const v1::ErrorInfo error = InTransaction("CREATE INDEX i FOR (n:A) ON (n.a)", 300).error();
   EXPECT_EQ(error.reason(), v1::OUTCOME_UNKNOWN);

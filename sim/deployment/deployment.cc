@@ -5,10 +5,12 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/shard/index/build.h"
 #include "core/storage/element_keys.h"
 #include "sim/model/committed_state.h"
 #include "sim/oracles/collect_watch.h"
 #include "sim/oracles/engine_equality.h"
+#include "sim/oracles/former_keys.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/intents.h"
 #include "sim/oracles/stored_versions.h"
@@ -108,7 +110,7 @@ bool Deployment::CheckReplicas(Side side) {
   Observer& watch = observer(side);
   const auto all = [](NodeId) { return true; };
   const auto settled = [&] {
-    return !watch.AnyUnresolved(all) && watch.Settled(all) && !HasOpenPart(side);
+    return !watch.AnyUnresolved(all) && watch.Settled(all) && !HasPendingWork(side);
   };
   return Poll(absl::StrCat("the replicas of ", SideName(side), " to settle"), settled) &&
          CheckEngines(side);
@@ -125,13 +127,18 @@ const env::KvReader* Deployment::FinalEngine(Side side) {
   return nullptr;
 }
 
-bool Deployment::HasOpenPart(Side side) {
+bool Deployment::HasPendingWork(Side side) {
   const env::KvReader* const engine = forms_cluster_ ? FinalEngine(side) : nullptr;
   for (uint32_t n = 0; engine != nullptr && n < world(side).options().shards; ++n) {
     const v1::ShardStateRecord state = StoredState(*engine, ShardId(static_cast<uint16_t>(n)));
-    if (absl::c_any_of(state.indexes().indexes(), std::mem_fn(&v1::ShardIndex::part_open)))
-      return true;
+    if (shard::NextPart(state.indexes()).has_value()) return true;
   }
+  for (uint32_t n = 0; engine != nullptr && n < world(side).options().nodes; ++n) {
+    if (!Counts(side, NodeId(n)) || !CheckKeyFilters(world(side), NodeId(n))) continue;
+    const Duration since = filters_awaited_since_.emplace(side, loop().now()).first->second;
+    return loop().now() - since < Duration::Seconds(5);
+  }
+  filters_awaited_since_.erase(side);
   return false;
 }
 
@@ -143,6 +150,7 @@ bool Deployment::CheckEngines(Side side) {
   for (uint32_t n = 0; n < options.nodes; ++n) {
     if (!Counts(side, NodeId(n))) continue;
     if (first && !Check(side, CompareEngines(nodes, *first, NodeId(n)))) return false;
+    if (forms_cluster_ && !Check(side, CheckKeyFilters(nodes, NodeId(n)))) return false;
     first = first.value_or(NodeId(n));
   }
   if (!first) return true;

@@ -50,6 +50,8 @@ class Deployment final : public PresentRun {
   void set_primary(Side side) { primary_ = side; }
   // In a migration: the versions that the side has committed itself, as opposed to copies.
   CollectWatch::Versions& written(Side side) { return written_[side]; }
+  // The timestamps of the wrong versions of nodes that were planted on a follower.
+  std::vector<Timestamp>& planted_nodes() { return planted_nodes_; }
   // A side that `follows` commits only unique keys.
   void NoteWritten(Side side, const env::KvBatch& batch, bool follows = false);
   // Whether the last event was one of this node.
@@ -75,11 +77,12 @@ class Deployment final : public PresentRun {
   bool Form();
   // Steps until the replicas have settled, and checks their logs and engines.
   bool CheckReplicas(Side side);
-  // The same for replicas that have settled and have no open part. It skips the nodes that do not
-  // count.
+  // The same for replicas that have settled and have no pending work. It skips the nodes that do
+  // not count.
   bool CheckEngines(Side side);
-  // Whether an index build has an open part, which holds collection back.
-  bool HasOpenPart(Side side);
+  // Whether a build has an open part, which holds collection back, or a node has yet to renew the
+  // filters of its engine. The latter counts only for a few ticks.
+  bool HasPendingWork(Side side);
   // Whether the node must equal the others in the end. A lasting fault excuses it.
   bool Counts(Side side, NodeId node);
   // The engine of the first node that counts, or null.
@@ -151,6 +154,7 @@ class Deployment final : public PresentRun {
   const uint64_t seed_;
   std::map<Side, ProgramFactory> programs_;
   std::map<Side, CollectWatch::Versions> written_;
+  std::vector<Timestamp> planted_nodes_;
   Side primary_ = Side::kCluster;
   bool forms_cluster_ = true;
   std::optional<JoinedRecorder> joined_;
@@ -163,6 +167,7 @@ class Deployment final : public PresentRun {
   std::optional<RunResult> verdict_;
   std::function<void(RunResult*)> collect_;
   bool faults_on_ = true;
+  std::map<Side, Duration> filters_awaited_since_;
 };
 
 }  // namespace graphdb::sim

@@ -5,7 +5,9 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -94,8 +96,23 @@ class SimEngine : public env::KvEngine {
   std::unique_ptr<env::Sorter> NewSorter(size_t) override {
     return std::make_unique<env::MemorySorter>();
   }
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override {
+    filters_[shard] = std::move(filter);
+  }
+  // Whether a filter selects the key.
+  virtual bool MayDrop(absl::string_view key) const {
+    return std::ranges::any_of(filters_, [key](const auto& of_shard) {
+      const auto has_key = [key](const auto& range) {
+        return range.first <= key && key < range.second;
+      };
+      const env::KvFilter* const filter = of_shard.second.get();
+      return filter != nullptr && std::ranges::any_of(filter->ranges, has_key) &&
+             filter->drops(key);
+    });
+  }
 
  protected:
+  std::map<ShardId, std::shared_ptr<const env::KvFilter>> filters_;
   WriteListener write_listener_;
   uint32_t flushes_under_way_ = 0;
 };

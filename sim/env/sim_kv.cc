@@ -14,6 +14,8 @@ namespace {
 using Op = env::KvBatch::Op;
 using Kind = env::KvBatch::Kind;
 
+constexpr Duration kQuickCompaction = Duration::Milliseconds(10);
+constexpr Duration kSlowCompaction = Duration::Seconds(3);
 constexpr Duration kVerifyTime = Duration::Milliseconds(5);
 constexpr Duration kThrottledVerifyTime = Duration::Milliseconds(120);
 
@@ -354,6 +356,47 @@ std::unique_ptr<env::Sorter> SimKv::NewSorter(size_t) {
   return std::make_unique<env::MemorySorter>([&faults = faults_] {
     return faults.full ? absl::ResourceExhaustedError("sorter: no space left") : absl::OkStatus();
   });
+}
+
+void SimKv::DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) {
+  SimEngine::DropInCompaction(shard, filter);
+  if (filter == nullptr || faults_.full || KeysOf(*filter).empty()) return;
+  RequestFlush([this, shard, filter,
+                random = Random(random_.Below(UINT64_MAX))](const absl::Status& flushed) {
+    if (flushed.ok()) CompactLater(shard, filter, random);
+  });
+}
+
+std::vector<std::string> SimKv::KeysOf(const env::KvFilter& filter) const {
+  const VersionedMap& map = *state_.versions_;
+  std::vector<std::string> keys;
+  for (const auto& [begin, end] : filter.ranges) {
+    for (auto at = map.LowerBound(begin); at != map.end() && at->key() < end; ++at) {
+      if (at->row->newest.value.has_value() && filter.drops(at->key()))
+        keys.emplace_back(at->key());
+    }
+  }
+  return keys;
+}
+
+// Replicas differ for long if one of them is slow.
+void SimKv::CompactLater(ShardId shard, std::shared_ptr<const env::KvFilter> filter,
+                         Random random) {
+  const Duration pause =
+      random.UniformDuration(random.Chance(1, 2) ? kQuickCompaction : kSlowCompaction);
+  scheduler_.Complete(pause, "kv.compact", 0,
+                      [this, shard, filter = std::move(filter), random]() mutable {
+                        if (filters_[shard] != filter) return;
+                        const std::vector<std::string> keys = KeysOf(*filter);
+                        if (keys.empty()) return;
+                        GRAPHDB_COVER("sim_kv.keys_dropped");
+                        env::KvBatch dropped;
+                        for (const std::string& key : keys) {
+                          if (random.Chance(2, 3)) dropped.Delete(key);
+                        }
+                        state_.versions_->Apply(std::move(dropped));
+                        CompactLater(shard, std::move(filter), random);
+                      });
 }
 
 // All keys count as one file, so the ranges select it.

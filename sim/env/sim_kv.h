@@ -82,6 +82,7 @@ class SimKv final : public SimEngine {
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,
               Done done) override;
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override;
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override;
   void Verify(env::KvVerification what, Done done) override;
   void SetDurableListener(DurableListener listener) override { listener_ = std::move(listener); }
   void SetWatching(bool watching) const override { reads_->SetWatching(watching); }
@@ -98,6 +99,9 @@ class SimKv final : public SimEngine {
   void MaybeStall();
   void EndStallAfter(Duration time);
   void MaybeFallBehind(const env::KvBatch& batch);
+  // Removes some of the keys of the filter after a while, and then more, until none is left.
+  void CompactLater(ShardId shard, std::shared_ptr<const env::KvFilter> filter, Random random);
+  std::vector<std::string> KeysOf(const env::KvFilter& filter) const;
   void FinishFlush(uint64_t sequence, absl::Status status, Done done);
 
   SimScheduler& scheduler_;

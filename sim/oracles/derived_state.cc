@@ -218,7 +218,7 @@ void DerivedState::Impl::OnImage(NodeId id, const image::GraphImage& image, Time
   }
   credit_ -= kEventsPerElement * static_cast<int64_t>(model.elements() + shards.size());
   if (std::ssize(shards) != meta.map().shards_size()) return;
-  if (!image.has_relationships) model.ForgetRelationships();
+  model.KeepTypes(image.scope.types);
   MaybeViolation violation = model.Check(image);
   if (violation)
     violation->message.insert(0, absl::StrCat("image of timestamp ", ts.value(), ", "));
@@ -274,7 +274,7 @@ void DerivedState::Impl::Check(NodeId id, const cluster::Node& node, Watched& wa
   all |= std::exchange(watched.replaced, false);
   const QuietEngine engine(world_, id);
   for (const std::string& key : all ? cacheable_keys_ : watched.written_keys) {
-    Report(id, CheckCachedNode(*engine, memory.nodes, key));
+    if (!engine.MayDrop(key)) Report(id, CheckCachedNode(*engine, memory.nodes, key));
   }
   if (all || !watched.written_lists.empty()) {
     memory.adjacency.ForEach([&](const std::string& prefix, const storage::AdjacencyList& list) {

@@ -6,17 +6,18 @@
 #include "absl/strings/str_cat.h"
 #include "core/storage/keys.h"
 #include "sim/env/mixing.h"
+#include "sim/oracles/former_keys.h"
 #include "sim/oracles/key_elements.h"
 #include "sim/oracles/key_text.h"
 
 namespace graphdb::sim {
 namespace {
 
-void SkipNodeKeyed(env::KvIterator& it) {
+void SkipUnreplicated(const FormerKeys& former, env::KvIterator& it) {
   const auto node_keyed = [](absl::string_view key) {
     return key.size() > 2 && key[2] == static_cast<char>(storage::Tag::kNodeLocal);
   };
-  while (it.Valid() && node_keyed(it.key())) it.Next();
+  while (it.Valid() && (node_keyed(it.key()) || former.Includes(it.key()))) it.Next();
 }
 
 std::string Show(const env::KvIterator& it) {
@@ -29,9 +30,10 @@ std::string Show(const env::KvIterator& it) {
 MaybeViolation CompareEngines(const World& world, NodeId node_a, NodeId node_b) {
   const auto a = world.engine(node_a)->Iterate("", "\xff");
   const auto b = world.engine(node_b)->Iterate("", "\xff");
+  const FormerKeys former(*world.engine(node_a));
   for (;; a->Next(), b->Next()) {
-    SkipNodeKeyed(*a);
-    SkipNodeKeyed(*b);
+    SkipUnreplicated(former, *a);
+    SkipUnreplicated(former, *b);
     if (!a->Valid() && !b->Valid()) return std::nullopt;
     if (a->Valid() && b->Valid() && a->key() == b->key() && a->value() == b->value()) continue;
     const env::KvIterator& first = !b->Valid() || (a->Valid() && a->key() < b->key()) ? *a : *b;

@@ -11,11 +11,15 @@
 #include "core/base/status_macros.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/garbage_queue.h"
+#include "core/shard/index/version_reader.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_state_machine.h"
+#include "core/shard/unique_keys.h"
+#include "core/storage/dead_spans.h"
 #include "core/storage/keys.h"
 #include "core/storage/memory_kv.h"
 #include "core/storage/mvcc.h"
+#include "sim/oracles/former_keys.h"
 #include "sim/oracles/key_elements.h"
 #include "sim/world/world.h"
 
@@ -30,7 +34,8 @@ struct SortedVersions {
   std::vector<std::string> garbage;
 };
 
-SortedVersions SortOutVersions(const env::KvReader& engine, const storage::SlotSet& slots) {
+SortedVersions SortOutVersions(const env::KvReader& engine, const storage::SlotSet& slots,
+                               const FormerKeys& former) {
   using storage::Tag;
   SortedVersions sorted;
   std::string last;
@@ -40,7 +45,8 @@ SortedVersions SortOutVersions(const env::KvReader& engine, const storage::SlotS
       for (auto it = engine.Iterate(range.begin, range.end); it->Valid(); it->Next()) {
         absl::string_view logical;
         Timestamp ts;
-        if (!storage::SplitVersionedKey(it->key(), &logical, &ts)) continue;
+        if (!storage::SplitVersionedKey(it->key(), &logical, &ts) || former.Includes(it->key()))
+          continue;
         if (logical == last || storage::IsTombstone(it->key(), it->value()).value_or(false)) {
           sorted.garbage.emplace_back(it->key());
         } else if (tag != Tag::kUniqueKey) {
@@ -53,6 +59,26 @@ SortedVersions SortOutVersions(const env::KvReader& engine, const storage::SlotS
   return sorted;
 }
 
+// Collection waits for the build of a set of unique keys, which the shard may not know yet.
+absl::Status CompleteKeySets(ShardId shard, storage::MemoryKv* copy) {
+  const auto stored =
+      copy->mutable_map().find(storage::ShardKey(storage::Tag::kShardMeta, shard, "schema"));
+  if (stored == copy->mutable_map().end()) return absl::OkStatus();
+  GRAPHDB_ASSIGN_OR_RETURN(auto schema, shard::DecodeRecord<v1::Schema>("schema", stored->second));
+  const storage::KeyRange keys = shard::AllKeysOf(storage::Tag::kUniqueKey);
+  for (auto it = copy->Iterate(keys.begin, keys.end); it->Valid(); it->Next()) {
+    const uint64_t generation = shard::GenerationOfKey(storage::WithoutTimestamp(it->key()));
+    if (generation >= shard::KeyGeneration(schema.revision() + 1, 0)) {
+      schema.add_key_sets()->set_generation(generation);
+    }
+  }
+  for (v1::KeySet& set : *schema.mutable_key_sets()) {
+    if (set.complete_from() == 0) set.set_complete_from(kMaxTimestamp.value() - 1);
+  }
+  stored->second = shard::EncodeRecord(schema);
+  return absl::OkStatus();
+}
+
 // Proposes steps for as long as a leader would, once nothing holds the floor back.
 absl::Status DrainGarbage(ShardId shard, storage::MemoryKv* copy) {
   std::string& stored = copy->mutable_map()[shard::StateKey(shard)];
@@ -60,6 +86,7 @@ absl::Status DrainGarbage(ShardId shard, storage::MemoryKv* copy) {
   record.set_read_floor(kMaxTimestamp.value());
   record.clear_import();
   stored = shard::EncodeRecord(record);
+  GRAPHDB_RETURN_IF_ERROR(CompleteKeySets(shard, copy));
   const shard::ShardStateMachine machine(shard, {}, shard::kTestClusterVersion);
   const size_t steps_max = 2 * copy->map().size() + 2;
   for (size_t step = 1; step <= steps_max; ++step) {
@@ -92,7 +119,8 @@ Violation GarbageViolation(ShardId shard, absl::string_view verb, const std::str
 MaybeViolation CheckGarbageGoes(const env::KvReader& engine, ShardId shard) {
   const absl::StatusOr<shard::ShardStateView> state = shard::LoadShardState(shard, engine);
   if (!state.ok()) return std::nullopt;
-  const SortedVersions before = SortOutVersions(engine, state->slots);
+  const FormerKeys former(engine);
+  const SortedVersions before = SortOutVersions(engine, state->slots, former);
   if (before.garbage.empty()) return std::nullopt;
   storage::MemoryKv copy;
   for (const storage::KeyRange& range : storage::OwnedRanges(shard, state->slots)) {
@@ -105,7 +133,7 @@ MaybeViolation CheckGarbageGoes(const env::KvReader& engine, ShardId shard) {
                      absl::StrCat("the collection of ", GroupName(shard), " would fail"),
                      WithValues("an end", std::string(drained.message()), {.groups = {shard}})};
   }
-  const SortedVersions after = SortOutVersions(copy, state->slots);
+  const SortedVersions after = SortOutVersions(copy, state->slots, former);
   if (!after.garbage.empty()) {
     return GarbageViolation(shard, "never collects", after.garbage.front(), /*is_needed=*/false);
   }

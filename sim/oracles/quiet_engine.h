@@ -14,6 +14,7 @@ class QuietEngine {
     engine_.SetWatching(true);
   }
   ~QuietEngine() { engine_.SetWatching(false); }
+  bool MayDrop(absl::string_view key) const { return engine_.MayDrop(key); }
   const env::KvReader& operator*() const { return engine_; }
 
  private:

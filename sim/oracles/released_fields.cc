@@ -56,6 +56,9 @@ constexpr Addition kAdditions[] = {
     {9, "TxnPart", "builds_keys"},
     {9, "TxnWrite", "before"},
     // After cfc64e6
+    {10, "IndexPart", "generation"},
+    {10, "ScanMark", "sort_percent"},
+    {10, "ShardControl", "add_keys"},
     {10, "IndexDefinitions", "digest"},
     {10, "PutSchema", "dropped"},
     {10, "RaiseFloors", "marks"},

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/shard/import_target.h"
+#include "core/shard/records.h"
 #include "core/storage/element_keys.h"
 #include "core/txn/client/transaction_listener.h"
 #include "core/txn/leader/read_listener.h"
@@ -30,6 +31,18 @@ bool ChangesVersions(const env::KvBatch::Op& op) {
   const storage::Tag tag = storage::TagOfKey(op.key);
   return tag == storage::Tag::kNode || tag == storage::Tag::kEdge ||
          tag == storage::Tag::kRelationship || tag == storage::Tag::kUniqueKey;
+}
+
+// Such an entry adds keys below answered reads. No reader relies on their absence, because the set
+// is incomplete (rule X7).
+bool AdvancesKeyLoad(ShardId shard, const v1::ShardStateRecord& before, const env::KvBatch& batch) {
+  const auto stored =
+      std::ranges::find(batch.ops(), shard::StateKey(shard), &env::KvBatch::Op::key);
+  if (stored == batch.ops().end()) return false;
+  const auto after = shard::DecodeRecord<v1::ShardStateRecord>("shard state", stored->value);
+  const auto bytes = [](const v1::KeyLoad& load) { return load.SerializeAsString(); };
+  return after.ok() && !std::ranges::equal(before.indexes().key_loads(),
+                                           after->indexes().key_loads(), {}, bytes, bytes);
 }
 
 // What a transaction that may write has read.
@@ -55,7 +68,9 @@ class ResultWatch::Impl {
     if (world_.Corrupted(node)) Stop();
     if (stopped_ || !IsNewEntry(group, index, batch)) return;
     if (group == kMetaGroup || std::ranges::none_of(batch.ops(), ChangesVersions)) return;
-    if (shard::ReceivesCopies(StoredState(*world_.engine(node), group))) return log_.NoteCopy();
+    const v1::ShardStateRecord state = StoredState(*world_.engine(node), group);
+    if (shard::ReceivesCopies(state)) return log_.NoteCopy();
+    if (AdvancesKeyLoad(group, state, batch)) return;
     for (const env::KvBatch::Op& op : batch.ops()) {
       if (!ChangesVersions(op)) continue;
       absl::string_view key;

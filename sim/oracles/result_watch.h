@@ -10,8 +10,8 @@
 // So a wrong read is found whether or not a client can tell. The verdict is given last in a run,
 // because a report of the harm that a client has seen is easier to follow.
 //
-// What it does not see: the versions of imports and migrations, and anything after an engine was
-// corrupted or a log was forked by `cluster recover`.
+// What it does not see: the versions of imports, migrations and sorted builds of unique keys, and
+// anything after an engine was corrupted or a log was forked by `cluster recover`.
 //
 // Invariant: a run has the same trace with and without it, and the same recorded read faults.
 //

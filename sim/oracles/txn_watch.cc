@@ -14,9 +14,11 @@
 #include "core/shard/index/elements.h"
 #include "core/shard/node_filter.h"
 #include "core/shard/records.h"
+#include "core/shard/unique_keys.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/oracles/former_keys.h"
 #include "sim/oracles/key_elements.h"
 
 namespace graphdb::sim {
@@ -51,10 +53,14 @@ class TxnWatch::Names {
 // All versions of an engine and those that were collected, by logical key.
 class TxnWatch::Versions {
  public:
-  explicit Versions(const std::set<Rewrite>& rewrites) : rewrites_(rewrites) {}
+  explicit Versions(const TxnWatch& watch) : watch_(watch), rewrites_(watch.rewrites_) {}
 
   absl::Status Read(const env::KvReader& engine, const CollectWatch::Versions& collected) {
     for (const auto& [key, value] : collected) GRAPHDB_RETURN_IF_ERROR(Add(key, value));
+    const FormerKeys former(engine);
+    for (const auto& [key, value] : watch_.unique_keys_) {
+      if (former.Includes(key)) GRAPHDB_RETURN_IF_ERROR(Add(key, value));
+    }
     for (const storage::Tag tag : kVersionedTags) {
       const storage::KeyRange all =
           storage::LogicalRange(tag, storage::SlotSet::All().ranges().front());
@@ -189,10 +195,13 @@ class TxnWatch::Versions {
     if (!storage::SplitVersionedKey(engine_key, &key, &ts)) {
       return absl::DataLossError("a stored version has a truncated key");
     }
+    const auto built = watch_.built_keys_.find(std::string(engine_key));
+    if (built != watch_.built_keys_.end() && built->second == bytes) return absl::OkStatus();
     versions_[std::string(key)].emplace(ts, Version{std::string(bytes), false});
     return absl::OkStatus();
   }
 
+  const TxnWatch& watch_;
   const std::set<Rewrite>& rewrites_;
   std::map<std::string, std::map<Timestamp, Version>> versions_;
 };
@@ -200,6 +209,7 @@ class TxnWatch::Versions {
 void TxnWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& decision) {
   const bool resolves = decision.resolves != Timestamp();
   const Timestamp start = resolves ? decision.resolves : decision.txn;
+  if (start == Timestamp() && group != kMetaGroup) NoteBuiltKeys(decision.command);
   if (start == Timestamp()) return;
   Txn& txn = txns_[start];
   if (!resolves) txn.request = {decision.session, decision.sequence};
@@ -212,6 +222,21 @@ void TxnWatch::OnCommitted(ShardId group, LogIndex index, const DecisionView& de
   txn.resolved = txn.resolved || resolves;
 }
 
+void TxnWatch::NoteBuiltKeys(absl::string_view command) {
+  v1::ShardCommand parsed;
+  if (!parsed.ParseFromArray(command.data(), static_cast<int>(command.size()))) return;
+  const v1::AddKeys& add = parsed.control().add_keys();
+  ByteReader in(add.keys());
+  uint16_t slot = 0;
+  Hash128 hash;
+  uint64_t holder = 0;
+  while (in.Big16(&slot) && in.Big64(&hash.high) && in.Big64(&hash.low) && in.Big64(&holder)) {
+    const std::string key = storage::UniqueKey(hash, add.generation());
+    built_keys_[storage::VersionedKey(key, Timestamp(add.timestamp()))] =
+        storage::VersionValue(shard::EncodeHolder(ElementId(holder)));
+  }
+}
+
 void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batch) {
   stored_versions_[{group, index}] |= absl::c_any_of(batch.ops(), [](const env::KvBatch::Op& op) {
     return op.kind == env::KvBatch::Kind::kPut && op.key.size() >= storage::kKeyHeadBytes &&
@@ -219,7 +244,11 @@ void TxnWatch::OnApplied(ShardId group, LogIndex index, const env::KvBatch& batc
   });
   const storage::KeyRange journal = storage::ShardKeyRange(storage::Tag::kJournal, group);
   for (const env::KvBatch::Op& op : batch.ops()) {
-    if (op.kind != env::KvBatch::Kind::kPut || !journal.Contains(op.key)) continue;
+    if (op.kind != env::KvBatch::Kind::kPut) continue;
+    if (op.key.size() > storage::kKeyHeadBytes && storage::IsUniqueKey(op.key)) {
+      unique_keys_.emplace(op.key, op.value);
+    }
+    if (!journal.Contains(op.key)) continue;
     const auto record = shard::DecodeRecord<v1::JournalRecord>("journal record", op.value);
     if (!record.ok()) continue;
     const Timestamp ts(LoadBig64(op.key.data() + journal.begin.size()));
@@ -388,7 +417,7 @@ std::string TxnWatch::CheckTouched(Timestamp start, Timestamp commit, const Txn&
 MaybeViolation TxnWatch::Check(const env::KvReader& engine, const CollectWatch::Versions& collected,
                                const std::vector<WriteOutcome>& writes,
                                const std::vector<GraphCount>& counts, bool holds_copies) const {
-  Versions versions(rewrites_);
+  Versions versions(*this);
   const absl::Status read = versions.Read(engine, collected);
   if (!read.ok()) return Violation{"transactions", std::string(read.message())};
   const Names names(writes);

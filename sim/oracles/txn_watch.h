@@ -7,7 +7,7 @@
 //   - What one shard commits alone is settled by the first copy in its log: where that was
 //     refused, no later copy takes effect.
 //   - Of a request at most one transaction took effect, whenever its retries came (rule T7).
-//   - Every version was written by a transaction that took effect.
+//   - Every version was written by a transaction that took effect, or by a build of unique keys.
 //   - None wrote or read more than the run's limits (rule T8), and every piece of one that
 //     took effect is in its shard's log and within the size of a piece.
 //   - Whoever was told how much the graph holds at a timestamp was told of each version that
@@ -19,7 +19,8 @@
 //
 // What it does not see: what a transaction read and did not name; reads of transactions
 // that write nothing (read-floor, timestamps); what the constraints looked at (graph-symmetry).
-// Versions that were collected count as if they were there: CollectWatch has kept them.
+// Versions that were collected count as if they were there: CollectWatch has kept them. So do
+// the unique keys that compaction removes.
 //
 // Deterministic thread only.
 #pragma once
@@ -78,6 +79,7 @@ class TxnWatch {
   // Whether it was to commit on one shard at `commit`, and no such entry stored a version. A copy
   // from another database may still have a version with the same key and timestamp.
   bool WasRefused(const Txn& txn, Timestamp commit) const;
+  void NoteBuiltKeys(absl::string_view command);
   // Of all its parts.
   static std::vector<v1::TxnWrite> WritesOf(const Txn& txn);
   // As FindEffect.
@@ -94,7 +96,10 @@ class TxnWatch {
   NodeKnobs limits_;
   std::map<Entry, bool> stored_versions_;  // of the entries that were applied
   std::map<Timestamp, Txn> txns_;          // by start
-  std::set<Rewrite> rewrites_;             // of this database
+  CollectWatch::Versions unique_keys_;     // that the entries have written
+  // Those that builds have sent. They change no value, so they conflict with nothing.
+  CollectWatch::Versions built_keys_;
+  std::set<Rewrite> rewrites_;  // of this database
   std::shared_ptr<RewriteLog> rewrite_log_ = RewriteLog::OfRun();
 };
 

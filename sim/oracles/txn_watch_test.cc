@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shard/key_load.h"
 #include "core/storage/memory_kv.h"
 #include "core/storage/mvcc.h"
 #include "proto/shard.pb.h"
@@ -85,6 +86,28 @@ class TxnWatchTest : public testing::Test {
   uint32_t piece_ = 0;
   uint32_t pieces_ = 0;
 };
+
+TEST_F(TxnWatchTest, ABuildExplainsOnlyTheKeysThatItHasSent) {
+  v1::ShardCommand command;
+  v1::AddKeys* const add = command.mutable_control()->mutable_add_keys();
+  add->set_generation(256);
+  add->set_timestamp(20);
+  shard::AppendPackedKey(Hash128(), ElementId(1), add->mutable_keys());
+  const std::string entry = command.SerializeAsString();
+  DecisionView decision;
+  decision.command = entry;
+  watch_.OnCommitted(ShardId(0), LogIndex(1), decision);
+  const auto store = [this](uint64_t holder) {
+    env::KvBatch batch;
+    storage::PutVersion(&batch, storage::UniqueKey(Hash128(), 256), Timestamp(20),
+                        shard::EncodeHolder(ElementId(holder)));
+    ASSERT_TRUE(kv_.Write(ShardId(0), LogIndex(1), std::move(batch)).ok());
+  };
+  store(1);
+  EXPECT_EQ(Wrong(), "");
+  store(2);
+  EXPECT_THAT(Wrong(), testing::HasSubstr("that no transaction wrote"));
+}
 
 TEST_F(TxnWatchTest, ACopiedVersionIsNotTheEffectOfARefusedWrite) {
   Begins(0, 10, Writes({1}), 20);

@@ -107,7 +107,7 @@ bool ClusterLife::ComesToRest() {
                [&] { return toy || !observer_.AnyUnanswered(counts); }) &&
          await("shortened the logs", [&] { return toy || observer_.LogsAreShort(counts); }) &&
          await("settled", [&] {
-           return observer_.Settled(counts) && !deployment_.HasOpenPart(Side::kCluster);
+           return observer_.Settled(counts) && !deployment_.HasPendingWork(Side::kCluster);
          });
 }
 

@@ -31,7 +31,7 @@ std::string OracleOf(uint64_t seed, const FaultPlan& plan, const std::string& mu
 
 // Of the first seeds.
 bool Sees(const FaultPlan& plan, const std::string& mutant, const std::string& oracle) {
-  constexpr uint64_t kSeeds = 5;
+  constexpr uint64_t kSeeds = 20;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     if (OracleOf(seed, plan, mutant) == oracle) return true;
   }

@@ -202,6 +202,12 @@ inline constexpr ThresholdRange kThresholds[] = {
     {"journal-edge-lookups", 1, 2},
     {"rewrites-min", 1, 1},
     {"packed-floats", 1, 2},
+    {"build-part-factor", 1, 3},
+    {"build-pause-steps", 1, 2},
+    {"key-piece-keys", 1, 4},
+    {"key-run-bytes", 26, 256},
+    {"direct-keys", 1, 2},
+    {"image-whole-load", 1, 8},
 };
 
 }  // namespace graphdb::sim

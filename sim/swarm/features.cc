@@ -217,6 +217,13 @@ void DrawScrubPeriod(Random& rng, RunOptions* options) {
   options->knobs.scrub_ms = static_cast<uint32_t>(rng.Between(100, 1'500));
 }
 
+// Replicas differ in the keys that compaction has removed, while they collect and are compared.
+void DrawFormerKeys(Random& rng, RunOptions* options) {
+  DrawBuilds(rng, options);
+  DrawShortRetention(rng, options);
+  DrawScrubPeriod(rng, options);
+}
+
 void SetUsers(Random&, RunOptions* options) { options->users = true; }
 
 void DrawWide(Random&, RunOptions* options) { *options = DrawClusterOptions(options->seed); }
@@ -290,6 +297,9 @@ constexpr Feature kFeatures[] = {
     With(kPlanned, 0, Setting("schema-races", 14, 61, 2'500, kSchemas, "crash", &DrawSchemaRaces)),
     With(kPlanned, 0,
          Setting("builds", 14, 65, 3'000, kSchemas, "shard.index_part_ingested", &DrawBuilds)),
+    OnNodes(3, With(kPlanned, kKeepsPast | kLosesNode | kOldVersion,
+                    Setting("former-keys", 6, 120, 6'000, "keys", "sim_kv.keys_dropped",
+                            &DrawFormerKeys))),
     OnNodes(3, With(kPlanned | kOldVersion, kOldVersion,
                     Setting("builds-upgrade", 7, 120, 6'000, kSchemas, "upgrade",
                             &DrawBuildsInUpgrade))),

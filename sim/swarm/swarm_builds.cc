@@ -14,6 +14,12 @@ void DrawTinyBuildParts(Random& rng, RunOptions* options) {
   thresholds["build-part-versions"] = static_cast<uint64_t>(rng.Between(3, 12));
   thresholds["constraint-page-elements"] = static_cast<uint64_t>(rng.Between(2, 6));
   thresholds["constraint-mark-pages"] = 1;
+  // They follow from the sizes above, so that a seed's other draws stay the same.
+  thresholds["build-part-factor"] = 1 + thresholds["build-part-versions"] / 10;
+  thresholds["build-pause-steps"] = 1;
+  thresholds["key-piece-keys"] = 1 + thresholds["build-part-versions"] % 3;
+  thresholds["key-run-bytes"] = 26 * (thresholds["constraint-page-elements"] - 1);
+  thresholds["direct-keys"] = 1;
 }
 
 }  // namespace
@@ -31,12 +37,15 @@ void DrawBuilds(Random& rng, RunOptions* options) {
   options->plan.push_back(std::move(full));
 }
 
-// A build that has begun with batches continues in parts.
+// A build that has begun with batches continues in parts, or one in parts continues by one sort.
 void DrawBuildsInUpgrade(Random& rng, RunOptions* options) {
   DrawTinyBuildParts(rng, options);
   options->knobs.count_step_entries = static_cast<uint32_t>(rng.Between(1, 4));
   DrawQuickUpgrade(rng, options);
-  options->version = shard::VersionWith(&shard::Features::sorted_builds) - 1;
+  const bool from_parts = options->knobs.count_step_entries % 2 == 0;
+  options->version = shard::VersionWith(from_parts ? &shard::Features::whole_builds
+                                                   : &shard::Features::sorted_builds) -
+                     1;
 }
 
 }  // namespace graphdb::sim

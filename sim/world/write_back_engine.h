@@ -50,6 +50,10 @@ class WriteBackEngine final : public SimEngine {
   bool AvoidDisk(bool avoid) const override { return table_.AvoidDisk(avoid); }
   std::unique_ptr<env::SortedLoad> NewLoad() override { return table_.NewLoad(); }
   std::unique_ptr<env::Sorter> NewSorter(size_t bytes) override { return table_.NewSorter(bytes); }
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override {
+    table_.DropInCompaction(shard, std::move(filter));
+  }
+  bool MayDrop(absl::string_view key) const override { return engine_->MayDrop(key); }
   void Verify(env::KvVerification what, Done done) override {
     table_.Verify(std::move(what), std::move(done));
   }

@@ -73,12 +73,13 @@ void Admin::TickAsMetaLeader() {
   if (!advancing_schema_ && !schema::AllOnline(context_.host.Meta().schema()) &&
       !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
     advancing_schema_ = true;
-    Spawn(schema::AdvanceAll(context_), [this](const absl::Status&) { advancing_schema_ = false; });
+    Spawn(schema::AdvanceAll(context_, key_builds_),
+          [this](const absl::Status&) { advancing_schema_ = false; });
   }
   if (!advancing_keys_ && schema::HasKeyWork(context_.host.Meta()) &&
       !GRAPHDB_MUTANT("rule-X7.leader-builds")) {
     advancing_keys_ = true;
-    Spawn(schema::AdvanceKeySets(context_), [this] { advancing_keys_ = false; });
+    Spawn(schema::AdvanceKeySets(context_, key_builds_), [this] { advancing_keys_ = false; });
   }
   if (ending_import_ || context_.host.Meta().copy().phase() != v1::COPY_ENDING) return;
   ending_import_ = true;

@@ -14,6 +14,7 @@
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/file_verification.h"
 #include "core/cluster/feed/keeper.h"
+#include "core/cluster/schema/key_builds.h"
 
 namespace graphdb::cluster {
 
@@ -47,6 +48,7 @@ class Admin {
   const std::unique_ptr<live::Driver> driver_;
   backup::Driver backup_{context_};
   feed::Keeper feed_{context_};
+  schema::KeyBuilds key_builds_{context_};
   control::FileVerifier file_verifier_{context_};
   std::map<Timestamp, Instant> awaited_;  // when that was said last
   // The running scans, by their encoded request, with the repeated requests that wait for them.

@@ -175,6 +175,21 @@ Task<absl::StatusOr<uint64_t>> RemoveAbsent(control::JobRef job, v1::CopyState c
   co_return removed;
 }
 
+// If it returns false, the element may still be valid.
+bool IsPlainElement(absl::string_view key, absl::string_view record) {
+  const absl::StatusOr<storage::LogicalKey> parsed = storage::ParseLogicalKey(key);
+  if (!parsed.ok() || parsed->node.value() == 0) return false;
+  if (parsed->tag == storage::Tag::kNode) {
+    const absl::StatusOr<graph::EncodedNode> parts = graph::SplitNode(record);
+    return parts.ok() && graph::ArePlainLabels(parts->labels) &&
+           graph::ArePlainProperties(parts->properties);
+  }
+  const absl::StatusOr<absl::string_view> properties = graph::SplitRelationshipProperties(record);
+  return parsed->outgoing && parsed->other.value() != 0 && parsed->relationship.value() != 0 &&
+         graph::ValidateName("type", parsed->type).ok() && properties.ok() &&
+         graph::ArePlainProperties(*properties);
+}
+
 }  // namespace
 
 VersionBounds BoundsOf(const control::Context& context, const v1::CopyState& copy) {
@@ -195,6 +210,7 @@ absl::Status CheckBounds(const VersionBounds& bounds, uint64_t timestamp, size_t
 }
 
 absl::Status CheckRecord(absl::string_view key, absl::string_view record) {
+  if (IsPlainElement(key, record)) return absl::OkStatus();
   if (storage::TagOfKey(key) == storage::Tag::kNode) {
     GRAPHDB_ASSIGN_OR_RETURN(const storage::LogicalKey parsed, storage::ParseLogicalKey(key));
     GRAPHDB_ASSIGN_OR_RETURN(const graph::Node node, graph::DecodeNode(parsed.node, record));

@@ -17,8 +17,9 @@
 namespace graphdb::cluster::control {
 namespace {
 
-// Before compression. The size of a run bounds the pause of its shard.
-constexpr Threshold kRunPieceBytes{"run-piece-bytes", 1u << 20};
+// Before compression. The allocator reuses blocks below 1 MiB. The size of a run bounds the pause
+// of its shard.
+constexpr Threshold kRunPieceBytes{"run-piece-bytes", 768u << 10};
 constexpr Threshold kRunBytes{"run-bytes", 32u << 20};
 constexpr uint64_t kFullRunsTogether = 8;
 constexpr size_t kRunPiecesInFlight = 8;
@@ -38,7 +39,7 @@ absl::StatusOr<std::vector<RunPiece>> CutIntoPieces(const shard::ShardMap& map,
   std::vector<std::string> open(map.shards().size());
   const auto close = [&](ShardId shard) {
     std::string& plain = open[shard.value()];
-    if (!plain.empty()) pieces.push_back({shard, plain.size(), CompressPiece(plain)});
+    if (!plain.empty()) pieces.push_back({shard, plain.size(), CompressPieceQuickly(plain)});
     plain.clear();
   };
   const size_t bytes_max = kRunPieceBytes();

@@ -92,6 +92,7 @@ Task<absl::StatusOr<std::string>> EntryLoad::Run(StateMachine& machine, raft::En
                  [ingested](absl::Status status) mutable { ingested.Resolve(std::move(status)); });
   GRAPHDB_CO_RETURN_IF_ERROR(co_await ingested);
   GRAPHDB_COVER("cluster.load_ingested");
+  if (load.on_ingested != nullptr) load.on_ingested();
   co_await AwaitEngine();
   co_return std::move(load.note);
 }

@@ -13,6 +13,7 @@
 #include "core/env/workers.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/build_part.h"
+#include "core/shard/key_load.h"
 #include "core/shard/records.h"
 
 namespace graphdb::cluster {
@@ -23,13 +24,10 @@ constexpr size_t kPartSorterBytes = 16u << 20;
 }  // namespace
 
 struct IndexParts::Job {
-  bool IsOf(const v1::ShardIndex& index) const {
-    return part.index() == index.number() && part.number() == index.parts();
-  }
-
   v1::IndexPart part;  // with its end once it is complete
+  std::string position;
   // While a slice runs, only the worker uses these two.
-  std::unique_ptr<shard::PartWriter> writer;
+  std::unique_ptr<shard::LoadWriter> writer;
   absl::StatusOr<bool> complete = false;
   std::optional<Instant> admitted;  // of the running slice, if the budget has admitted it
   bool urgent = false;              // its shard is paused
@@ -52,11 +50,11 @@ IndexParts::Job* IndexParts::Find(ShardId shard) const {
 
 absl::Status IndexParts::Follow(ShardId shard) {
   GRAPHDB_ASSIGN_OR_RETURN(v1::ShardStateRecord state, StateOf(shard));
-  const v1::ShardIndex* const open = shard::FindOpenPart(state.indexes());
+  const std::optional<v1::IndexPart> next = shard::NextPart(state.indexes());
   const Job* const job = Find(shard);
-  if (open == nullptr) {
+  if (!next.has_value()) {
     Drop(shard);
-  } else if (job == nullptr || !job->IsOf(*open)) {
+  } else if (job == nullptr || !shard::IsSamePart(job->part, *next)) {
     Begin(shard, std::move(state), std::nullopt);
   }
   return absl::OkStatus();
@@ -75,9 +73,7 @@ void IndexParts::Drop(ShardId shard) {
 void IndexParts::Begin(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end) {
   Drop(shard);
   const JobRef job = jobs_[shard] = std::make_shared<Job>();
-  const v1::ShardIndex& index = *shard::FindOpenPart(state.indexes());
-  job->part.set_index(index.number());
-  job->part.set_number(index.parts());
+  job->part = shard::NextPart(state.indexes()).value_or(v1::IndexPart());
   shard::PartWriter::Tools tools{env_.kv.Snapshot(), env_.kv.NewSorter(kPartSorterBytes),
                                  env_.kv.NewLoad()};
   if (tools.sorter == nullptr || tools.load == nullptr) {
@@ -85,15 +81,21 @@ void IndexParts::Begin(ShardId shard, v1::ShardStateRecord state, std::optional<
     job->ended = true;
     return;
   }
-  job->writer = std::make_unique<shard::PartWriter>(shard, std::move(state), std::move(end),
-                                                    std::move(tools));
+  if (job->part.generation() != 0) {
+    job->writer =
+        std::make_unique<shard::KeyRunWriter>(shard, *shard::FindOpenKeyRun(state.indexes()),
+                                              std::move(tools.snapshot), std::move(tools.load));
+  } else {
+    job->writer = std::make_unique<shard::PartWriter>(shard, std::move(state), std::move(end),
+                                                      std::move(tools));
+  }
   queue_.push_back(job);
   StartQueued();
 }
 
 void IndexParts::StartQueued() {
-  const size_t most =
-      env_.workers == nullptr ? 1 : std::max<size_t>(1, env_.workers->threads() / 2);
+  const size_t threads = env_.workers == nullptr ? 1 : env_.workers->threads();
+  const size_t most = std::max<size_t>(1, budget_.limited() ? threads / 2 : threads);
   while (running_ < most && !queue_.empty()) {
     ++running_;
     const JobRef job = std::move(queue_.front());
@@ -133,6 +135,7 @@ void IndexParts::RunSlice(const JobRef& job) {
 
 void IndexParts::EndSlice(const JobRef& job) {
   if (const auto admitted = std::exchange(job->admitted, std::nullopt)) budget_.Charge(*admitted);
+  job->position = job->writer->position();
   if (!job->dropped && job->complete.ok() && !*job->complete) return AskForSlice(job);
   if (!job->dropped && job->complete.ok()) {
     job->part.set_end(job->writer->end());
@@ -184,12 +187,16 @@ Task<absl::StatusOr<v1::IndexPart>> IndexParts::Await(ShardId shard) {
   co_return failure;
 }
 
+std::string IndexParts::PositionOf(ShardId shard) const {
+  const Job* const job = Find(shard);
+  return job == nullptr ? "" : job->position;
+}
+
 Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId shard,
                                                                         v1::ShardCommand command) {
   const v1::IndexPart& part = command.control().build_step().ingest_part();
   GRAPHDB_CO_ASSIGN_OR_RETURN(const v1::ShardStateRecord state, StateOf(shard));
-  if (command.epoch() != state.epoch() || !shard::IsOpen(state.indexes(), part)) co_return nullptr;
-  const v1::ShardIndex& index = *shard::FindOpenPart(state.indexes());
+  if (command.epoch() != state.epoch() || !shard::IsNext(state.indexes(), part)) co_return nullptr;
   for (bool own = false;;) {  // each round begins a job, or waits for its end
     const Job* job = Find(shard);
     const bool is_other = job != nullptr && job->ended && job->part.end() != part.end() &&
@@ -200,7 +207,7 @@ Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId 
       Drop(shard);
       co_return failure;
     }
-    if (job == nullptr || !job->IsOf(index) || is_other || has_failed) {
+    if (job == nullptr || !shard::IsSamePart(job->part, part) || is_other || has_failed) {
       GRAPHDB_COVER("cluster.index_part_in_pause");
       Begin(shard, state, part.end());
       own = true;
@@ -211,8 +218,7 @@ Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> IndexParts::Take(ShardId 
     }
   }
   const v1::IndexPart& built = Find(shard)->part;
-  GRAPHDB_CHECK_SIM(built.index() == part.index() && built.number() == part.number() &&
-                    built.end() == part.end());
+  GRAPHDB_CHECK_SIM(shard::IsSamePart(built, part) && built.end() == part.end());
   std::unique_ptr<env::SortedLoad> load = std::move(Find(shard)->load);
   Drop(shard);
   co_return load;

@@ -1,8 +1,8 @@
-// IndexParts: prepares the open parts of the indexes of a node's shards on workers, so that the
-// entry that ingests a part finds its load ready (ADR 0102).
+// IndexParts: prepares the open parts of the indexes and key sets of a node's shards on workers, so
+// that the entry that ingests a part finds its load ready (ADR 0102).
 //
-// The shards take turns, and use at most half of the workers. Each slice is a step of the budget
-// for background work, unless a shard is paused until its part is ready.
+// The shards take turns, and use at most half of the workers while there are clients. Each slice is
+// a step of the budget for background work, unless a shard is paused until its part is ready.
 //
 // Deterministic thread only.
 #pragma once
@@ -32,6 +32,8 @@ class IndexParts {
 
   // Waits for the open part. kCancelled if there is none, or it is dropped meanwhile.
   Task<absl::StatusOr<v1::IndexPart>> Await(ShardId shard);
+  // The last version that has been read for the open part of an index; empty if there is none.
+  std::string PositionOf(ShardId shard) const;
   // The load for an entry that is the next to be applied. Null if that entry adds nothing.
   Task<absl::StatusOr<std::unique_ptr<env::SortedLoad>>> Take(ShardId shard,
                                                               v1::ShardCommand command);
@@ -43,6 +45,7 @@ class IndexParts {
 
   absl::StatusOr<v1::ShardStateRecord> StateOf(ShardId shard) const;
   Job* Find(ShardId shard) const;
+  // Begins the next part of `state`.
   void Begin(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end);
   // Resolves when the job has ended or is dropped. An urgent one goes to the front of the queue.
   Completion<void> WhenEnded(ShardId shard, bool urgent);

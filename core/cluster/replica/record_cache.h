@@ -64,6 +64,9 @@ class RecordCache final : public env::KvEngine {
   std::unique_ptr<env::Sorter> NewSorter(size_t memory_bytes) override {
     return engine_.NewSorter(memory_bytes);
   }
+  void DropInCompaction(ShardId shard, std::shared_ptr<const env::KvFilter> filter) override {
+    engine_.DropInCompaction(shard, std::move(filter));
+  }
   void Verify(env::KvVerification what, Done done) override {
     engine_.Verify(std::move(what), std::move(done));
   }

@@ -12,12 +12,10 @@
 #include "core/base/threshold.h"
 #include "core/cluster/replica/piece_codec.h"
 #include "core/shard/import_target.h"
-#include "core/shard/index/entries.h"
 #include "core/shard/index/version_reader.h"
 #include "core/shard/run_target.h"
 #include "core/shard/validation.h"
 #include "core/storage/element_keys.h"
-#include "core/storage/mvcc.h"
 
 namespace graphdb::cluster {
 namespace {
@@ -31,12 +29,6 @@ absl::Status BadRun() { return absl::InvalidArgumentError("the run breaks a rule
 // The bytes come from the sender, so a record that cannot be decoded is no damage of this replica.
 absl::Status BadRunIfUndecodable(absl::Status status) {
   return absl::IsDataLoss(status) ? BadRun() : std::move(status);
-}
-
-// The key and value of a version in the engine.
-env::KvBatch::Op EngineEntryOf(const storage::VersionView& version) {
-  return {env::KvBatch::Kind::kPut, storage::VersionedKey(version.key, version.ts),
-          storage::VersionValue(version.value)};
 }
 
 absl::StatusOr<bool> HasKeysFrom(const env::KvReader& reader,
@@ -167,8 +159,8 @@ absl::StatusOr<bool> RunLoader::IsStored(const storage::VersionView& version) {
   }
   // No logical key is a prefix of another.
   if (stored_->key().substr(0, version.key.size()) != version.key) return false;
-  const env::KvBatch::Op entry = EngineEntryOf(version);
-  if (stored_->key() != entry.key || stored_->value() != entry.value) return BadRun();
+  version_.Assign(version);
+  if (stored_->key() != version_.key() || stored_->value() != version_.value()) return BadRun();
   return true;
 }
 
@@ -180,26 +172,27 @@ absl::Status RunLoader::AddToSummary(const storage::VersionView& version) {
   }
   if (run_.owner().stream() != 0) digester_.NoteOnlyVersion(version);
   if (!storage::IsElementKey(version.key)) return absl::OkStatus();
-  GRAPHDB_RETURN_IF_ERROR(
-      shard::CountElement(state_.indexes(), version.key, version.value, 1, &counts_));
+  GRAPHDB_RETURN_IF_ERROR(counts_.Add(state_.indexes(), version.key, version.value, 1));
   if (storage::TagOfKey(version.key) == storage::Tag::kEdge && !indexes_edges_) {
     return absl::OkStatus();
   }
   if (GRAPHDB_MUTANT("rule-L8.run-entries")) return absl::OkStatus();
-  const env::KvBatch::Op entry = EngineEntryOf(version);
+  version_.Assign(version);
   absl::Status added;
-  const auto add = [&](const std::string& key, absl::string_view value) {
+  const auto add = [&](absl::string_view key, absl::string_view value) {
     has_entries_ = true;
     if (added.ok()) added = entries_->Add(key, value);
   };
   GRAPHDB_RETURN_IF_ERROR(
-      shard::ForEachEntry(shard_, state_.indexes().indexes(), entry.key, entry.value, add));
+      deriver_.ForEachEntry(state_.indexes().indexes(), version_.key(), version_.value(), add));
   return added;
 }
 
 absl::Status RunLoader::EndCheck() {
   if (last_key_.empty()) return BadRun();
-  for (const auto& [name, added] : counts_) {
+  const absl::StatusOr<shard::CountMap> counts = counts_.Take();
+  if (!counts.ok()) return BadRun();
+  for (const auto& [name, added] : *counts) {
     v1::RunSummary::AddedCount* const count = summary_.add_counts();
     count->set_kind(static_cast<uint32_t>(name.first));
     count->set_name(name.second);
@@ -225,8 +218,8 @@ absl::Status RunLoader::WriteUnlessDeferred(const storage::VersionView& version)
 }
 
 absl::Status RunLoader::WriteVersion(const storage::VersionView& version) {
-  const env::KvBatch::Op entry = EngineEntryOf(version);
-  return Write(entry.key, entry.value);
+  version_.Assign(version);
+  return Write(version_.key(), version_.value());
 }
 
 absl::Status RunLoader::WritePiece() {

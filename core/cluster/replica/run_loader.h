@@ -20,6 +20,7 @@
 #include "core/cluster/replica/state_machine.h"
 #include "core/env/kv_engine.h"
 #include "core/shard/index/counts.h"
+#include "core/shard/index/entries.h"
 #include "core/shard/live_digest.h"
 #include "core/storage/packed_versions.h"
 #include "core/storage/slots.h"
@@ -73,7 +74,9 @@ class RunLoader {
   std::string last_key_;           // logical
   std::unique_ptr<env::KvIterator> stored_;  // within a step, over the tag of `last_key_`
   bool indexes_edges_ = false;
-  shard::CountMap counts_;
+  storage::EngineVersion version_;
+  shard::EntryDeriver deriver_{shard_};
+  shard::ElementCounter counts_;
   v1::RunSummary summary_;
   v1::ShardDigest digest_;
   shard::LiveDigest digester_;  // reads nothing

@@ -18,6 +18,7 @@
 #include "core/env/workers.h"
 #include "core/raft/group.h"
 #include "core/shard/index/follow.h"
+#include "core/shard/key_load.h"
 #include "core/shard/large_schema.h"
 #include "core/shard/meta_state_machine.h"
 #include "core/shard/shard_state_machine.h"
@@ -109,7 +110,8 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       parts_(shared.parts),
       budget_(shared.budget),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
-      leader_(LeaderOptions(options, env, group.group(), shared, router), env.kv, shared.cache) {}
+      leader_(LeaderOptions(options, env, group.group(), shared, router), env.kv, shared.cache),
+      key_dropper_(env.kv, group.group()) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const v1::MetaStateView* const meta = router_.KnownMeta();
@@ -161,6 +163,7 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
     Serve(std::move(request), [this](const v1::ShardResponse&) { following_schema_ = false; });
   }
   Build();
+  key_dropper_.Tick();
   const std::optional<uint64_t> reading =
       hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
   if (!reading.has_value() || advancing_hold_clock_) return;
@@ -208,6 +211,7 @@ void ShardHost::Carry(txn::shard_effect::Reply&& effect) {
     effect.response.set_message(
         "storage.write_stall: flushes or compactions on the leader's disk are behind; try again");
   }
+  if (effect.response.has_control()) AddBuildProgress(effect.response.mutable_control());
   reply(std::move(effect.response));
 }
 
@@ -330,10 +334,15 @@ void ShardHost::Applied(const raft::Entry& entry) {
   if (result_.kind == v1::ShardCommand::kControl && result_.state_changed) {
     parts_.Follow(group_.group()).IgnoreError();
   }
+  if (result_.state_changed) key_dropper_.NoteStateChanged();
   Step(txn::shard_event::Applied{entry.index, std::move(result_)});
   // A client waits for a new index. Other work starts with the next tick, so that it does not
   // delay the writes that a cutover has held.
-  if (leader_.state().schema_revision != revision) Build();
+  const shard::ShardStateView& state = leader_.state();
+  if (state.schema_revision != revision ||
+      (state.indexes.has_value() && shard::FindOpenKeyRun(*state.indexes) != nullptr)) {
+    Build();
+  }
 }
 
 void ShardHost::BecameLeader(Term term) { Step(txn::shard_event::BecameLeader{term}); }
@@ -349,6 +358,7 @@ void ShardHost::ReadFailed(raft::ReadId id) {
 
 absl::Status ShardHost::Restored() {
   parts_.Drop(group_.group());
+  key_dropper_.Reset();
   cache_.Clear();
   if (!GRAPHDB_MUTANT("storage.nodes-survive-install")) nodes_.Clear();
   return CheckShardVersion(options_, group_.group(), env_.kv);

@@ -22,6 +22,7 @@
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/hold_clock.h"
 #include "core/cluster/replica/index_parts.h"
+#include "core/cluster/replica/key_dropper.h"
 #include "core/cluster/replica/run_loader.h"
 #include "core/cluster/replica/state_machine.h"
 #include "core/cluster/topology/router.h"
@@ -82,6 +83,7 @@ class ShardHost final : public StateMachine {
   void Build();
   Task<void> RunBuildSteps();
   Task<std::optional<v1::BuildStep>> NextBuildStep();  // unset: there is none now
+  void AddBuildProgress(v1::ShardControlReply* reply) const;
   // Proposes `control` here. Resolves to whether it was applied.
   Completion<bool> Control(v1::ShardControl control);
   Task<absl::StatusOr<PreparedLoad>> LoadRun(v1::IngestRun run);
@@ -110,6 +112,7 @@ class ShardHost final : public StateMachine {
   shard::ShardStateMachine machine_;
   txn::ShardLeader leader_;
   HoldClock hold_clock_;
+  KeyDropper key_dropper_;
   bool advancing_hold_clock_ = false;
   bool following_schema_ = false;
   bool building_ = false;

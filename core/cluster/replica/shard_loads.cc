@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/shard_host.h"
 #include "core/env/workers.h"
@@ -58,7 +59,12 @@ Task<absl::StatusOr<PreparedLoad>> ShardHost::PrepareLoad(const raft::Entry& ent
   const v1::ShardCommand command = SmallControlOf(entry).value_or(v1::ShardCommand());
   if (command.control().has_build_step()) {
     GRAPHDB_CO_ASSIGN_OR_RETURN(auto entries, co_await parts_.Take(group_.group(), command));
-    co_return PreparedLoad{std::move(entries), ""};
+    PreparedLoad load{std::move(entries), ""};
+    if (command.control().build_step().ingest_part().generation() != 0 &&
+        !GRAPHDB_MUTANT("rule-X7.load-clears-cache")) {
+      load.on_ingested = [this] { nodes_.ForgetUniqueKeys(); };
+    }
+    co_return load;
   }
   co_return co_await LoadRun(command.control().ingest_run());
 }

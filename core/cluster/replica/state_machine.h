@@ -5,6 +5,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -26,6 +27,8 @@ struct PreparedLoad {
   std::unique_ptr<env::SortedLoad> entries;
   // What the entry's batch must know of the preparation. It is the same on all replicas.
   std::string note;
+  // If set, it is called as soon as the engine has the entries.
+  std::function<void()> on_ingested = nullptr;
 };
 
 class StateMachine {

@@ -165,7 +165,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
   const bool validates = index->phase() == v1::INDEX_VALIDATING;
   control::ControlReplies replies;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
-    if (driver == ScanDriver::kStatement && IsLeftToMetaLeader(meta, *index)) {
+    if (driver.is_statement() && IsLeftToMetaLeader(meta, *index)) {
       co_return meta.schema();
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context, meta.schema()));
@@ -206,7 +206,7 @@ bool AllOnline(const v1::Schema& schema) {
                      [](const v1::SchemaIndex& one) { return one.phase() == v1::INDEX_ONLINE; });
 }
 
-Task<absl::Status> AdvanceAll(const control::Context& context) {
+Task<absl::Status> AdvanceAll(const control::Context& context, KeyBuilds& key_builds) {
   const v1::Schema& known = context.host.Meta().schema();
   const bool together = known.has_large() && absl::c_count_if(known.indexes(), AwaitsOnlyBuild) > 1;
   std::vector<std::string> pending;
@@ -217,7 +217,7 @@ Task<absl::Status> AdvanceAll(const control::Context& context) {
   absl::Status status;
   if (together) status = co_await FinishBuiltIndexes(context);
   for (const std::string& name : pending) {
-    status.Update((co_await Advance(context, name, ScanDriver::kMetaLeader)).status());
+    status.Update((co_await Advance(context, name, ScanDriver{&key_builds})).status());
   }
   co_return status;
 }

@@ -21,6 +21,6 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
 
 bool AllOnline(const v1::Schema& schema);
 // One step for each index that this node does not know to be online.
-Task<absl::Status> AdvanceAll(const control::Context& context);
+Task<absl::Status> AdvanceAll(const control::Context& context, KeyBuilds& key_builds);
 
 }  // namespace graphdb::cluster::schema

@@ -390,7 +390,7 @@ class Commands final : public cypher::SchemaCommands {
         co_return co_await Confirm(std::move(schema), name, /*exists=*/true);
       }
       if (!Stopped().ok()) co_return Unknown(Stopped());
-      absl::StatusOr<v1::Schema> next = co_await Advance(context_, name, ScanDriver::kStatement);
+      absl::StatusOr<v1::Schema> next = co_await Advance(context_, name, ScanDriver());
       if (txn::IsMoved(next.status())) co_return Unknown(next.status());
       const bool stepped = next.ok() && next->revision() != schema.revision();
       if (next.ok()) schema = *std::move(next);

@@ -23,8 +23,6 @@ namespace {
 
 using Stage = v1::ScanMark::Stage;
 
-constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
-constexpr size_t kClusterPageElements = 32'000;
 constexpr Threshold kPagesPerMark{"constraint-mark-pages", 4};
 // The meta leader then turns to other constraints, and notices whether it still leads.
 constexpr Duration kScanTurn = Duration::Seconds(5);
@@ -56,6 +54,7 @@ class Scan {
   struct Start {
     v1::ScanMark mark;  // without the stamp
     std::string stamp;  // a result of shard::CopyStamp
+    bool sorts_keys = false;
   };
 
   // `keys` is null if it cannot write any. `unique` is a timestamp that nothing else has used.
@@ -65,6 +64,7 @@ class Scan {
         index_(index),
         keys_(keys),
         stamp_(std::move(start.stamp)),
+        sorts_keys_(start.sorts_keys),
         mark_(std::move(start.mark)),
         manager_(context.router, context.env.random.Stream("schema.scan", unique.value()),
                  LimitsOfScan(context.options)) {}
@@ -97,6 +97,9 @@ class Scan {
       // The elements of a constraint that is online have been tested.
       const bool needless = (stage == v1::ScanMark::KEYS && keys_ == nullptr) ||
                             (stage == v1::ScanMark::ELEMENTS && index_.phase() == v1::INDEX_ONLINE);
+      if (stage != v1::ScanMark::ELEMENTS && keys_ != nullptr && sorts_keys_) {
+        co_return co_await SortKeys(*driver.key_builds, end);
+      }
       if (stage < mark_.stage() || needless) continue;
       if (stage > mark_.stage()) Begin(stage);
       for (bool open = true; open;) {
@@ -110,13 +113,27 @@ class Scan {
         open = page.next.has_value();
         if (!open) break;
         MoveBehind(page);
-        if (driver == ScanDriver::kStatement || context_.router.Now() >= end) {
+        if (driver.is_statement() || context_.router.Now() >= end) {
           co_return ScanOutcome();
         }
         if (unmarked_pages_ >= kPagesPerMark()) GRAPHDB_CO_RETURN_IF_ERROR(co_await StoreMark());
       }
     }
     outcome.finished = true;
+    co_return outcome;
+  }
+
+  // The mark does not pass NEIGHBORS, at which a scan continues that can no longer write keys.
+  Task<absl::StatusOr<ScanOutcome>> SortKeys(KeyBuilds& builds, Instant end) {
+    if (mark_.stage() < v1::ScanMark::NEIGHBORS) Begin(v1::ScanMark::NEIGHBORS);
+    GRAPHDB_CO_ASSIGN_OR_RETURN(KeyBuilds::Progress progress,
+                                co_await builds.Await(index_.definition(), *keys_, stamp_, end));
+    ++unmarked_pages_;
+    mark_.set_sort_percent(progress.percent);
+    ScanOutcome outcome;
+    outcome.finished = progress.finished;
+    outcome.breach = std::move(progress.breach);
+    if (outcome.finished && !outcome.breach) outcome.keys = txn::KeyBuildStep::Outcome::kDone;
     co_return outcome;
   }
 
@@ -142,8 +159,7 @@ class Scan {
     BackgroundBudget& budget = context_.background;
     PageRequest request{context_, manager_, index_.definition(), std::nullopt};
     if (!mark_.cursor().empty()) request.cursor = mark_.cursor();
-    request.limit = static_cast<uint32_t>(std::clamp<size_t>(
-        kClusterPageElements / context_.options.num_shards, 1, kShardPageElements()));
+    request.limit = ElementsPerPage(context_);
     if (mark_.stage() == v1::ScanMark::NEIGHBORS) {
       co_return co_await budget.Step(FindNeighbors(request));
     }
@@ -173,6 +189,7 @@ class Scan {
   const v1::SchemaIndex& index_;
   const v1::KeySet* const keys_;
   const std::string stamp_;
+  const bool sorts_keys_;
   v1::ScanMark mark_;
   txn::TransactionManager manager_;
   std::optional<KeyPage> keys_ahead_;
@@ -202,14 +219,17 @@ Task<absl::StatusOr<ScanOutcome>> ContinueScan(const control::Context& context,
   std::string stamp = shard::CopyStamp(shards);
   const std::optional<v1::ScanMark> stored = shard::FindScanMark(shards.front(), mark, stamp);
   const bool resumes = stored.has_value();
-  if (driver == ScanDriver::kStatement && (resumes || keys != nullptr)) co_return ScanOutcome();
+  if (driver.is_statement() && (resumes || keys != nullptr)) co_return ScanOutcome();
   if (resumes) {
     GRAPHDB_COVER("schema.scan_resumed");
     mark = *stored;
   }
   if (!AllAcceptWrites(shards)) keys = nullptr;
   GRAPHDB_CO_ASSIGN_OR_RETURN(const Timestamp unique, co_await context.router.GetTimestamp());
-  Scan scan(context, index, keys, {std::move(mark), std::move(stamp)}, unique);
+  const bool sorts_keys = absl::c_all_of(shards, [](const v1::ShardControlReply& shard) {
+    return shard::FeaturesOf(shard).whole_builds;
+  });
+  Scan scan(context, index, keys, {std::move(mark), std::move(stamp), sorts_keys}, unique);
   if (!resumes && index.phase() == v1::INDEX_VALIDATING) {
     GRAPHDB_CO_RETURN_IF_ERROR(co_await scan.AwaitUncheckedWrites());
   }
@@ -229,8 +249,8 @@ double PercentDone(const v1::SchemaIndex& index, const control::ControlReplies& 
   for (const Stage stage : StagesOf(definition)) {
     if (index.phase() == v1::INDEX_REBUILDING) break;
     all += WeightOf(stage);
-    if (stage <= mark.stage())
-      done += WeightOf(stage) * (stage < mark.stage() ? 100 : mark.percent());
+    const uint32_t paged = stage < mark.stage() ? 100 : stage == mark.stage() ? mark.percent() : 0;
+    done += WeightOf(stage) * std::max(paged, mark.sort_percent());
   }
   return all == 0 ? 0 : std::min(99.0, std::floor(done / all));
 }

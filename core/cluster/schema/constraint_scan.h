@@ -10,16 +10,19 @@
 
 #include "core/cluster/control/context.h"
 #include "core/cluster/control/shard_control.h"
+#include "core/cluster/schema/key_builds.h"
 #include "core/txn/client/key_build.h"
 #include "core/txn/client/property_constraints.h"
 
 namespace graphdb::cluster::schema {
 
-enum class ScanDriver : uint8_t {
-  kMetaLeader,  // scans for some seconds
-  // Tries only a first page of each stage, so that a small graph need not wait for the meta leader.
-  // It writes no keys, because two writers could still be at work when the statement has ended.
-  kStatement,
+// The meta leader scans for some seconds. A statement tries only a first page of each stage, so
+// that a small graph need not wait for the meta leader. It writes no keys, because two writers
+// could still be at work when the statement has ended.
+struct ScanDriver {
+  bool is_statement() const { return key_builds == nullptr; }
+
+  KeyBuilds* key_builds = nullptr;  // of the meta leader
 };
 
 struct ScanOutcome {

@@ -152,12 +152,13 @@ Task<absl::Status> Build(const Context& context, v1::KeySet set) {
 }
 
 // Returns kCancelled at the end of a turn, so that a node that no longer leads stops.
-Task<absl::Status> ContinueBuild(const Context& context, const v1::Schema& schema,
-                                 const v1::KeySet& set, const control::ControlReplies& shards) {
+Task<absl::Status> ContinueBuild(const Context& context, KeyBuilds& builds,
+                                 const v1::Schema& schema, const v1::KeySet& set,
+                                 const control::ControlReplies& shards) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(
       const ScanOutcome scan,
       co_await ContinueScan(context, schema, *txn::FindConstraint(schema, set), shards,
-                            ScanDriver::kMetaLeader));
+                            ScanDriver{&builds}));
   if (!scan.finished) co_return absl::CancelledError("");
   const Outcome outcome =
       scan.breach.has_value() ? Outcome::kDuplicate : scan.keys.value_or(Outcome::kVoid);
@@ -165,7 +166,7 @@ Task<absl::Status> ContinueBuild(const Context& context, const v1::Schema& schem
 }
 
 // Fails if there is nothing that it can do now.
-Task<absl::Status> Step(const Context& context, v1::Schema schema) {
+Task<absl::Status> Step(const Context& context, KeyBuilds& builds, v1::Schema schema) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const control::ControlReplies shards,
                               co_await Publish(context, schema));
   const auto is_ready = [](const v1::ShardControlReply& shard) {
@@ -191,7 +192,7 @@ Task<absl::Status> Step(const Context& context, v1::Schema schema) {
       co_return co_await EndBuild(context, set, Outcome::kVoid, Timestamp());
     }
     if (AwaitsBuild(schema, set)) {
-      if (CanScan(shards)) co_return co_await ContinueBuild(context, schema, set, shards);
+      if (CanScan(shards)) co_return co_await ContinueBuild(context, builds, schema, set, shards);
       co_return co_await Build(context, set);
     }
   }
@@ -240,12 +241,12 @@ bool HasKeyWork(const v1::MetaStateView& meta) {
          (absl::c_any_of(schema.key_sets(), is_due) || !LackingKeySets(schema).empty());
 }
 
-Task<void> AdvanceKeySets(const Context& context) {
+Task<void> AdvanceKeySets(const Context& context, KeyBuilds& builds) {
   for (;;) {  // each round changes the schema
     const absl::StatusOr<v1::MetaStateView> meta = co_await context.MetaState(ScopeOfUniqueness());
     if (meta.ok() && !HasKeyWork(*meta)) co_return;
     absl::Status status = meta.status();
-    if (status.ok()) status = co_await Step(context, meta->schema());
+    if (status.ok()) status = co_await Step(context, builds, meta->schema());
     if (absl::IsCancelled(status)) co_return;
     if (!status.ok()) co_return co_await context.router.Sleep(kIdlePause);
   }

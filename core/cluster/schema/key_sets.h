@@ -8,6 +8,7 @@
 #pragma once
 
 #include "core/cluster/control/context.h"
+#include "core/cluster/schema/key_builds.h"
 #include "core/txn/client/key_build.h"
 
 namespace graphdb::cluster::schema {
@@ -15,7 +16,7 @@ namespace graphdb::cluster::schema {
 bool HasKeyWork(const v1::MetaStateView& meta);
 // Returns when there is no work left, after a turn of a long build, or after a pause if none of it
 // can be done now.
-Task<void> AdvanceKeySets(const control::Context& context);
+Task<void> AdvanceKeySets(const control::Context& context, KeyBuilds& builds);
 
 // Adds a set for each enforced constraint that lacks one. `next` already has its new revision.
 // Returns whether it has added any.

@@ -9,11 +9,11 @@
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
+#include "core/base/threshold.h"
 #include "core/env/workers.h"
 #include "core/shard/index/element_scan.h"
 #include "core/shard/index/elements.h"
 #include "core/shard/node_filter.h"
-#include "core/txn/client/search_pages.h"
 #include "core/txn/client/uniqueness.h"
 
 namespace graphdb::cluster::schema {
@@ -22,18 +22,20 @@ namespace {
 using TransactionRef = std::unique_ptr<txn::DistributedTransaction>;
 using KeyOutcome = txn::KeyBuildStep::Outcome;
 
+constexpr Threshold kShardPageElements{"constraint-page-elements", 4'000};
+constexpr size_t kClusterPageElements = 32'000;
 constexpr int kBatchAttemptsMax = 30;
 constexpr auto kScanLane = env::Workers::Lane::kBackground;
 
 absl::Status MalformedPage() { return absl::InternalError("a shard has sent a malformed page"); }
 
-v1::ReadRequest ReadOfLabel(const PageRequest& request, Timestamp ts) {
+v1::ReadRequest ReadOfLabel(const v1::IndexDefinition& constraint, uint32_t limit, Timestamp ts) {
   v1::ReadRequest read;
   read.set_read_ts(ts.value());
   v1::SearchNodes& search = *read.mutable_search();
-  search.set_limit(request.limit);
-  search.mutable_filter()->set_label(request.constraint.label());
-  search.mutable_filter()->set_relationships(request.constraint.relationships());
+  search.set_limit(limit);
+  search.mutable_filter()->set_label(constraint.label());
+  search.mutable_filter()->set_relationships(constraint.relationships());
   return read;
 }
 
@@ -202,7 +204,7 @@ txn::AsyncOr<KeyPage> BeginKeyPage(const PageRequest& request) {
 }
 
 txn::AsyncOr<KeyPage> ReadKeyPage(PageRequest request, v1::KeySet set, KeyPage page) {
-  v1::ReadRequest read = ReadOfLabel(request, page.scanned.read_at);
+  v1::ReadRequest read = ReadOfLabel(request.constraint, request.limit, page.scanned.read_at);
   v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
   search.set_kind(v1::ConstraintSearch::HOLDERS);
   *search.mutable_properties() = set.properties();
@@ -228,7 +230,7 @@ txn::AsyncOr<KeyPage> ReadKeyPage(PageRequest request, v1::KeySet set, KeyPage p
 txn::AsyncOr<ScannedPage> TestElements(PageRequest request) {
   ScannedPage page;
   GRAPHDB_CO_ASSIGN_OR_RETURN(page.read_at, co_await request.context.router.GetTimestamp());
-  v1::ReadRequest read = ReadOfLabel(request, page.read_at);
+  v1::ReadRequest read = ReadOfLabel(request.constraint, request.limit, page.read_at);
   if (request.constraint.types() == 0) {
     v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
     search.set_kind(v1::ConstraintSearch::INCOMPLETE);
@@ -259,7 +261,7 @@ txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request) {
   GRAPHDB_CO_ASSIGN_OR_RETURN(const auto transaction, co_await request.manager.Begin());
   ScannedPage page;
   page.read_at = transaction->start_ts();
-  v1::ReadRequest read = ReadOfLabel(request, page.read_at);
+  v1::ReadRequest read = ReadOfLabel(request.constraint, request.limit, page.read_at);
   read.mutable_search()->mutable_constraint()->set_kind(v1::ConstraintSearch::INDEX_KEYS);
   v1::NodeFilter& filter = *read.mutable_search()->mutable_filter();
   *filter.mutable_properties() = request.constraint.properties();
@@ -314,6 +316,22 @@ txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
   if (!outcome.ok()) co_return outcome.status();
   keys.scanned.keys = *outcome;
   co_return std::move(keys.scanned);
+}
+
+uint32_t ElementsPerPage(const control::Context& context) {
+  return static_cast<uint32_t>(std::clamp<size_t>(kClusterPageElements / context.options.num_shards,
+                                                  1, kShardPageElements()));
+}
+
+txn::AsyncOr<txn::PartResults> ReadPackedKeys(const control::Context& context,
+                                              const v1::IndexDefinition& constraint, Timestamp ts,
+                                              std::optional<std::string> cursor) {
+  v1::ReadRequest read =
+      ReadOfLabel(constraint, context.background.StepItems(ElementsPerPage(context)), ts);
+  v1::ConstraintSearch& search = *read.mutable_search()->mutable_constraint();
+  search.set_kind(v1::ConstraintSearch::PACKED_KEYS);
+  *search.mutable_properties() = constraint.properties();
+  return AskEveryShard(context, std::move(read), std::move(cursor));
 }
 
 double ShareBefore(const shard::ShardMap& map, const std::string& cursor) {

@@ -16,6 +16,7 @@
 #include "core/cluster/control/context.h"
 #include "core/txn/client/key_build.h"
 #include "core/txn/client/property_constraints.h"
+#include "core/txn/client/search_pages.h"
 
 namespace graphdb::cluster::schema {
 
@@ -57,7 +58,15 @@ txn::AsyncOr<ScannedPage> FindNeighbors(PageRequest request);
 txn::AsyncOr<ScannedPage> WriteKeys(PageRequest request, v1::KeySet set,
                                     std::optional<KeyPage>* ahead);
 
-// How far a cursor of TestElements or WriteKeys has come, from 0 to 1.
+// The most elements that a page takes from each shard.
+uint32_t ElementsPerPage(const control::Context& context);
+// The unique keys of a page of nodes at `ts`, for SortedKeys. The page has the size of a step of
+// the budget for background work.
+txn::AsyncOr<txn::PartResults> ReadPackedKeys(const control::Context& context,
+                                              const v1::IndexDefinition& constraint, Timestamp ts,
+                                              std::optional<std::string> cursor);
+
+// How far a cursor of TestElements, WriteKeys or ReadPackedKeys has come, from 0 to 1.
 double ShareBefore(const shard::ShardMap& map, const std::string& cursor);
 
 }  // namespace graphdb::cluster::schema

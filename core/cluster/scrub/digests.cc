@@ -12,6 +12,7 @@
 #include "core/env/loop_ref.h"
 #include "core/env/workers.h"
 #include "core/shard/shard_map.h"
+#include "core/shard/stored_key_sets.h"
 #include "core/storage/keys.h"
 
 namespace graphdb::cluster::scrub {
@@ -41,8 +42,9 @@ uint64_t RateAfter(uint64_t bytes_per_second, uint32_t interruptions) {
 // Reads on any thread. No iterator outlives a step, because it would keep obsolete files.
 class Digests::Hasher {
  public:
-  Hasher(std::unique_ptr<env::KvReader> reader, std::vector<storage::KeyRange> ranges)
-      : reader_(std::move(reader)), ranges_(std::move(ranges)) {}
+  Hasher(std::unique_ptr<env::KvReader> reader, std::vector<storage::KeyRange> ranges,
+         shard::StoredKeySets key_sets)
+      : reader_(std::move(reader)), ranges_(std::move(ranges)), key_sets_(std::move(key_sets)) {}
 
   void Step(uint64_t keys_max) {
     cost_ = 0;
@@ -55,8 +57,9 @@ class Digests::Hasher {
           range.begin = std::string(at->key());
           return;
         }
-        hash_ = KeyedHash128(KeyedHash128(hash_, at->key()), at->value());
         cost_ += kBytesPerKey + at->key().size() + at->value().size();
+        if (key_sets_.IsDropped(at->key()) && !GRAPHDB_MUTANT("rule-X15.scrub-skips")) continue;
+        hash_ = KeyedHash128(KeyedHash128(hash_, at->key()), at->value());
         ++keys_;
       }
       failed_ = !at->status().ok();
@@ -73,6 +76,7 @@ class Digests::Hasher {
  private:
   const std::unique_ptr<env::KvReader> reader_;
   std::vector<storage::KeyRange> ranges_;
+  const shard::StoredKeySets key_sets_;
   size_t range_ = 0;
   Hash128 hash_;
   uint64_t keys_ = 0;
@@ -137,8 +141,11 @@ bool Digests::Start(ShardId group, uint64_t round, uint32_t interruptions) {
   job->result.set_term(applied->term.value());
   job->started = true;
   job->bytes_per_second = RateAfter(options_.scrub.bytes_per_second, interruptions);
-  job->hasher =
-      std::make_shared<Hasher>(std::move(reader), KeysOfGroup(group, options_.num_shards));
+  // If they cannot be read, the replica is damaged, and its hash differs anyway.
+  shard::StoredKeySets key_sets;
+  if (group != kMetaGroup) key_sets = shard::StoredKeySets::Load(*reader, group).value_or(key_sets);
+  job->hasher = std::make_shared<Hasher>(std::move(reader), KeysOfGroup(group, options_.num_shards),
+                                         std::move(key_sets));
   Step(job);
   return true;
 }

@@ -1,7 +1,8 @@
 // Digests: hashes of this node's replicas, each at the log index that a comparison asks for.
 //
 // Replicas that have applied the same entries hold the same bytes, so a hash of all keys and values
-// covers indexes, counts and old versions as well as the graph.
+// covers indexes, counts and old versions as well as the graph. It leaves out only the unique keys
+// that compaction may have removed (rule X15).
 //
 // Invariants:
 //   1. A hash is that of an engine snapshot whose applied record has exactly the requested index.

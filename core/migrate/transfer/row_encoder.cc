@@ -27,6 +27,61 @@ absl::StatusOr<graph::PropertyMap> StoredProperties(const v1::MapValue& map) {
   return properties;
 }
 
+snapshot::ElementKey KeyOfEdge(const v1::CreateEdge& edge, RelationshipId id) {
+  return {.is_node = false,
+          .id = id.value(),
+          .type = edge.type(),
+          .start = edge.start().id(),
+          .end = edge.end().id()};
+}
+
+// Appends the properties as graph::EncodeProperties would. Returns false unless they are valid, in
+// order, and only booleans, numbers and strings, as those of most rows are.
+bool AppendPlainProperties(const v1::MapValue& map, std::string* record) {
+  const size_t begin = record->size();
+  PutVarint64(record, map.entries().size());
+  for (const v1::MapEntry& entry : map.entries()) {
+    PutBytes(record, entry.key());
+    const v1::Value& value = entry.value();
+    if (value.has_string_value()) {
+      record->push_back(static_cast<char>(graph::Value::Kind::kString));
+      PutBytes(record, value.string_value());
+    } else if (value.has_int_value()) {
+      graph::EncodeValue(record, graph::Value::Integer(value.int_value()));
+    } else if (value.has_float_value()) {
+      graph::EncodeValue(record, graph::Value::Float(value.float_value()));
+    } else if (value.has_bool_value()) {
+      graph::EncodeValue(record, graph::Value::Boolean(value.bool_value()));
+    } else {
+      return false;
+    }
+  }
+  return graph::ArePlainProperties(absl::string_view(*record).substr(begin));
+}
+
+// Adds the element without decoding it, or returns false.
+bool AddPlainRow(const v1::ElementOp& op, RelationshipId relationship, EncodedRows* rows) {
+  std::string& record = rows->record;
+  record.assign(1, static_cast<char>(graph::kRecordVersion));
+  if (op.has_create_node()) {
+    const v1::CreateNode& node = op.create_node();
+    PutVarint64(&record, node.labels().size());
+    for (const std::string& label : node.labels()) PutBytes(&record, label);
+    const bool plain = node.id() != 0 &&
+                       graph::ArePlainLabels(absl::string_view(record).substr(1)) &&
+                       AppendPlainProperties(node.properties(), &record);
+    if (plain) rows->entries.Add({.id = node.id()}, Timestamp(), record);
+    return plain;
+  }
+  const v1::CreateEdge& edge = op.create_edge();
+  const snapshot::ElementKey key = KeyOfEdge(edge, relationship);
+  const bool plain = key.id != 0 && key.start != 0 && key.end != 0 &&
+                     graph::ValidateName("type", edge.type()).ok() &&
+                     AppendPlainProperties(edge.properties(), &record);
+  if (plain) rows->entries.Add(key, Timestamp(), record);
+  return plain;
+}
+
 absl::string_view WithoutId(absl::string_view key) { return key.substr(0, key.size() - kIdBytes); }
 
 ElementId IdAtEnd(absl::string_view key) {
@@ -42,11 +97,15 @@ RowEncoder::RowEncoder(const v1::IndexDefinitions& constraints) {
     v1::SchemaIndex* const index = schema_.add_indexes();
     *index->mutable_definition() = constraint;
     index->set_phase(v1::INDEX_ONLINE);
+    constrains_[constraint.relationships() ? 1 : 0] = true;
   }
 }
 
 absl::Status RowEncoder::Add(const v1::ElementOp& op, RelationshipId relationship, uint64_t line,
                              EncodedRows* rows) const {
+  if (!constrains_[op.has_create_node() ? 0 : 1] && AddPlainRow(op, relationship, rows)) {
+    return absl::OkStatus();
+  }
   absl::Status status = op.has_create_node()
                             ? AddNode(op.create_node(), line, rows)
                             : AddRelationship(op.create_edge(), relationship, line, rows);
@@ -72,12 +131,8 @@ absl::Status RowEncoder::AddRelationship(const v1::CreateEdge& create, Relations
       id, create.type(), ElementId(create.start().id()), ElementId(create.end().id()), {}};
   GRAPHDB_ASSIGN_OR_RETURN(relationship.properties, StoredProperties(create.properties()));
   GRAPHDB_RETURN_IF_ERROR(graph::ValidateRelationship(relationship));
-  rows->entries.Add({.is_node = false,
-                     .id = id.value(),
-                     .type = create.type(),
-                     .start = create.start().id(),
-                     .end = create.end().id()},
-                    Timestamp(), graph::EncodeRelationshipProperties(relationship.properties));
+  rows->entries.Add(KeyOfEdge(create, id), Timestamp(),
+                    graph::EncodeRelationshipProperties(relationship.properties));
   if (schema_.indexes().empty()) return absl::OkStatus();
   return Constrain(txn::AsElement(std::move(relationship)), /*relationship=*/true, line, rows);
 }

@@ -6,6 +6,7 @@
 // RowEncoder is immutable and thread-safe. DuplicateFinder is not synchronised.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -30,6 +31,7 @@ struct EncodedRows {
   std::string file;
   SortEntries entries;
   std::vector<UniqueValue> unique_values;
+  std::string record;  // a buffer for the row that is being encoded
 };
 
 class RowEncoder {
@@ -48,6 +50,7 @@ class RowEncoder {
                          EncodedRows* rows) const;
 
   v1::Schema schema_;
+  std::array<bool, 2> constrains_ = {};  // nodes, and relationships
 };
 
 class DuplicateFinder {

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "core/env/sorter.h"
 #include "core/snapshot/snapshot_record.h"
+#include "core/storage/keys.h"
 #include "core/storage/packed_versions.h"
 
 namespace graphdb::migrate {
@@ -33,10 +34,17 @@ class SortEntries {
  private:
   friend class VersionSorter;
 
+  // These two return a part of `key_`. The caller fills the `more_bytes` at its end.
+  absl::string_view KeyOf(storage::Tag tag, uint64_t id, size_t more_bytes = 0);
+  absl::string_view EdgeKeyOf(const snapshot::ElementKey& edge, bool incoming);
   void Put(absl::string_view key, Timestamp ts, absl::string_view value);
 
   std::string bytes_;
-  std::string value_;
+  size_t used_ = 0;  // of `bytes_`
+  // Reused between calls.
+  std::string key_;
+  std::string stamp_;
+  std::string ends_;
   uint64_t checksum_ = 0;
 };
 

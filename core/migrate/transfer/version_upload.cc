@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kPagesPerBatch = 8;
 // The most that PackVersion adds to a key and its value.
 constexpr size_t kPackingBytesMax = 21;
+// A page ends with the version that takes it past its size.
+constexpr size_t kPageSlackBytes = 1024;
 
 }  // namespace
 
@@ -42,7 +44,7 @@ absl::Status VersionUpload::Add(const storage::VersionView& version) {
     auto& pages = *batch_.mutable_pages();
     if (pages.empty()) batch_.set_versions_before(versions_);
     if (pages.empty() || pages.rbegin()->size() >= options_.batch_bytes / kPagesPerBatch) {
-      pages.Add();
+      pages.Add()->reserve(options_.batch_bytes / kPagesPerBatch + kPageSlackBytes);
     }
     std::string& page = *pages.rbegin();
     const size_t size_before = page.size();

@@ -14,6 +14,7 @@
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
 #include "core/shard/index/label_records.h"
+#include "core/shard/key_load.h"
 #include "core/shard/live_side.h"
 
 namespace graphdb::shard {
@@ -46,10 +47,11 @@ absl::Status ExtendIndex(BuildSource source, ShardId shard, uint32_t entries_max
   uint32_t versions = 0;
   size_t bytes = 0;
   size_t entries = 0;
-  const auto put = [&](std::string entry, absl::string_view value) {
+  const auto put = [&](absl::string_view entry, absl::string_view value) {
     if (index->entries() != v1::ShardIndex::VALUES) ++entries;
-    batch->Put(std::move(entry), std::string(value));
+    batch->Put(std::string(entry), std::string(value));
   };
+  EntryDeriver deriver(shard);
   for (;;) {  // ends at a limit of the step
     GRAPHDB_ASSIGN_OR_RETURN(const bool found, source.Next());
     if (!found || versions++ == entries_max || bytes >= kStepBytesMax() ||
@@ -59,18 +61,21 @@ absl::Status ExtendIndex(BuildSource source, ShardId shard, uint32_t entries_max
       return absl::OkStatus();
     }
     bytes += source.value().size();
-    GRAPHDB_RETURN_IF_ERROR(ForEachEntry(shard, only, source.key(), source.value(), put));
+    GRAPHDB_RETURN_IF_ERROR(deriver.ForEachEntry(only, source.key(), source.value(), put));
   }
 }
 
-void ApplyPartStep(const v1::BuildStep& step, v1::IndexState* state) {
+void ApplyPartStep(ShardId shard, const v1::BuildStep& step, v1::IndexState* state,
+                   env::KvBatch* batch) {
+  const bool ingests = step.has_ingest_part() && IsNext(*state, step.ingest_part());
+  if (ingests && step.ingest_part().generation() != 0) return EndKeyRun(shard, state, batch);
   Indexes& all = *state->mutable_indexes();
   const auto index = absl::c_find_if(all, IsUnbuilt);
   if (index == all.end()) return;
   if (step.open_part() && !index->part_open()) {
     index->set_parts(index->parts() + 1);
     index->set_part_open(true);
-  } else if (step.has_ingest_part() && IsOpen(*state, step.ingest_part())) {
+  } else if (ingests) {
     GRAPHDB_COVER("shard.index_part_ingested");
     MoveCursor(step.ingest_part().end(), &*index);
   }
@@ -83,7 +88,7 @@ void AddLabelIndex(v1::IndexState* state) { state->add_indexes()->set_number(kLa
 bool NeedsBuildStep(const v1::ShardStateRecord& state) {
   const v1::IndexState& indexes = state.indexes();
   if (indexes.indexes().empty()) return false;  // below cluster version 3
-  return indexes.journal_from() == 0 || NeedsCounts(state) ||
+  return indexes.journal_from() == 0 || NeedsCounts(state) || FindOpenKeyRun(indexes) != nullptr ||
          std::any_of(indexes.indexes().begin(), indexes.indexes().end(), IsUnbuilt);
 }
 
@@ -93,7 +98,7 @@ absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
   v1::IndexState* const indexes = state->mutable_indexes();
   if (indexes->journal_from() == 0) indexes->set_journal_from(step.timestamp());
   if (step.open_part() || step.has_ingest_part()) {
-    if (FeaturesOf(*state).sorted_builds) ApplyPartStep(step, indexes);
+    if (FeaturesOf(*state).sorted_builds) ApplyPartStep(shard, step, indexes, batch);
     UnloadIndexes(indexes);
     return absl::OkStatus();
   }
@@ -121,9 +126,25 @@ const v1::ShardIndex* FindOpenPart(const v1::IndexState& state) {
   return index != nullptr && index->part_open() ? index : nullptr;
 }
 
-bool IsOpen(const v1::IndexState& state, const v1::IndexPart& part) {
-  const v1::ShardIndex* const index = FindOpenPart(state);
-  return index != nullptr && index->number() == part.index() && index->parts() == part.number();
+std::optional<v1::IndexPart> NextPart(const v1::IndexState& state) {
+  std::optional<v1::IndexPart> part;
+  if (const v1::ShardIndex* const index = FindOpenPart(state)) {
+    part.emplace().set_index(index->number());
+    part->set_number(index->parts());
+  } else if (const v1::KeyLoad* const keys = FindOpenKeyRun(state)) {
+    part.emplace().set_generation(keys->generation());
+    part->set_number(keys->open_end());
+  }
+  return part;
+}
+
+bool IsSamePart(const v1::IndexPart& a, const v1::IndexPart& b) {
+  return a.index() == b.index() && a.generation() == b.generation() && a.number() == b.number();
+}
+
+bool IsNext(const v1::IndexState& state, const v1::IndexPart& part) {
+  const std::optional<v1::IndexPart> next = NextPart(state);
+  return next.has_value() && IsSamePart(*next, part);
 }
 
 bool CloseOutdatedPart(const env::KvBatch& batch, v1::IndexState* state) {

@@ -7,6 +7,8 @@
 // Pure functions over a reader and a batch; thread-safe.
 #pragma once
 
+#include <optional>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/env/kv_engine.h"
@@ -27,7 +29,10 @@ absl::Status ApplyBuildStep(const env::KvReader& reader, ShardId shard,
 const v1::ShardIndex* FindUnbuilt(const v1::IndexState& state);
 // That index if it has an open part, during which nothing is collected; otherwise null.
 const v1::ShardIndex* FindOpenPart(const v1::IndexState& state);
-bool IsOpen(const v1::IndexState& state, const v1::IndexPart& part);
+// What the shard ingests next, without its end: that part, or else an open run of unique keys.
+std::optional<v1::IndexPart> NextPart(const v1::IndexState& state);
+bool IsSamePart(const v1::IndexPart& a, const v1::IndexPart& b);  // whatever their ends are
+bool IsNext(const v1::IndexState& state, const v1::IndexPart& part);
 // Closes the open part if `batch` removes versions, whose entries its load would bring back.
 // Returns whether it has done so.
 bool CloseOutdatedPart(const env::KvBatch& batch, v1::IndexState* state);

@@ -4,6 +4,7 @@
 
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/index/build.h"
 #include "core/shard/index/counts.h"
 
@@ -13,9 +14,18 @@ namespace {
 // A replica that has restarted derives a part while its group is paused, so these bound that pause.
 constexpr Threshold kPartVersionsMax{"build-part-versions", 500'000};
 constexpr Threshold kPartEntriesMax{"build-part-entries", 2'000'000};
-constexpr size_t kPartBytesMax = 256u << 20;  // of the versions
+constexpr size_t kPartBytesMax = 256u << 20;
+// Each part makes compaction rewrite the earlier ones. From cluster version 11 a part is therefore
+// so many times as large, which nearly always covers the shard.
+constexpr Threshold kWholePartFactor{"build-part-factor", 24};
+constexpr Threshold kStepsBetweenPauses{"build-pause-steps", 32};
 
 }  // namespace
+
+PartWriter::Size PartWriter::LargestPart(const v1::ShardStateRecord& state) {
+  const size_t factor = FeaturesOf(state).whole_builds ? kWholePartFactor() : 1;
+  return {factor * kPartVersionsMax(), factor * kPartBytesMax, factor * kPartEntriesMax()};
+}
 
 PartWriter::PartWriter(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end,
                        Tools tools)
@@ -23,7 +33,9 @@ PartWriter::PartWriter(ShardId shard, v1::ShardStateRecord state, std::optional<
       state_(std::move(state)),
       end_given_(end.has_value()),
       end_(std::move(end).value_or("")),
-      tools_(std::move(tools)) {
+      tools_(std::move(tools)),
+      deriver_(shard),
+      most_(LargestPart(state_)) {
   *only_.Add() = *FindOpenPart(state_.indexes());
 }
 
@@ -34,22 +46,24 @@ absl::StatusOr<bool> PartWriter::Continue(absl::FunctionRef<bool()> should_pause
         const bool dense, IsDenseLabel(*tools_.snapshot, shard_, state_.indexes(), index.label()));
     source_.emplace(*tools_.snapshot, shard_, state_, index, dense && !index.relationships());
   }
-  do {
+  for (size_t left = kStepsBetweenPauses();;) {  // each round passes a version or an entry
     GRAPHDB_ASSIGN_OR_RETURN(const bool more, sorted_ ? LoadNext() : DeriveNext());
-    if (more) continue;
-    if (std::exchange(sorted_, true)) {
-      if (entries_ > 0) GRAPHDB_RETURN_IF_ERROR(tools_.load->EndRun());
+    if (!more && std::exchange(sorted_, true)) {
+      if (size_.entries > 0) GRAPHDB_RETURN_IF_ERROR(tools_.load->EndRun());
       return true;
     }
-    GRAPHDB_RETURN_IF_ERROR(tools_.sorter->Finish());
-  } while (!should_pause());
-  return false;
+    if (!more) GRAPHDB_RETURN_IF_ERROR(tools_.sorter->Finish());
+    if (--left > 0) continue;
+    if (!sorted_) position_ = std::string(source_->key());
+    if (should_pause()) return false;
+    left = kStepsBetweenPauses();
+  }
 }
 
 bool PartWriter::EndsAt(absl::string_view key) const {
   if (end_given_) return !end_.empty() && key >= end_;
-  return versions_ >= kPartVersionsMax() || entries_ >= kPartEntriesMax() ||
-         bytes_ >= kPartBytesMax;
+  return size_.versions >= most_.versions || size_.entries >= most_.entries ||
+         size_.bytes >= most_.bytes;
 }
 
 absl::StatusOr<bool> PartWriter::DeriveNext() {
@@ -60,14 +74,14 @@ absl::StatusOr<bool> PartWriter::DeriveNext() {
     if (!end_given_) end_ = std::string(key);
     return false;
   }
-  ++versions_;
-  bytes_ += source_->value().size();
+  ++size_.versions;
+  size_.bytes += source_->value().size();
   absl::Status added;
-  const auto add = [&](const std::string& entry, absl::string_view value) {
-    ++entries_;
+  const auto add = [&](absl::string_view entry, absl::string_view value) {
+    ++size_.entries;
     if (added.ok()) added = tools_.sorter->Add(entry, value);
   };
-  GRAPHDB_RETURN_IF_ERROR(ForEachEntry(shard_, only_, key, source_->value(), add));
+  GRAPHDB_RETURN_IF_ERROR(deriver_.ForEachEntry(only_, key, source_->value(), add));
   GRAPHDB_RETURN_IF_ERROR(added);
   return true;
 }
@@ -81,7 +95,7 @@ absl::StatusOr<bool> PartWriter::LoadNext() {
 }
 
 std::unique_ptr<env::SortedLoad> PartWriter::TakeLoad() {
-  return entries_ > 0 ? std::move(tools_.load) : nullptr;
+  return size_.entries > 0 ? std::move(tools_.load) : nullptr;
 }
 
 }  // namespace graphdb::shard

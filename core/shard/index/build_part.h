@@ -18,11 +18,12 @@
 #include "core/env/sorter.h"
 #include "core/shard/index/build_source.h"
 #include "core/shard/index/entries.h"
+#include "core/shard/index/load_writer.h"
 #include "proto/records.pb.h"
 
 namespace graphdb::shard {
 
-class PartWriter {
+class PartWriter final : public LoadWriter {
  public:
   struct Tools {
     std::unique_ptr<env::KvReader> snapshot;
@@ -35,14 +36,19 @@ class PartWriter {
   PartWriter(ShardId shard, v1::ShardStateRecord state, std::optional<std::string> end,
              Tools tools);
 
-  // Works until `should_pause` returns true. Returns whether the load is complete.
-  absl::StatusOr<bool> Continue(absl::FunctionRef<bool()> should_pause);
-
-  // These require a complete load.
-  const std::string& end() const { return end_; }  // as in v1::IndexPart
-  std::unique_ptr<env::SortedLoad> TakeLoad();     // null if the part has no entries
+  absl::StatusOr<bool> Continue(absl::FunctionRef<bool()> should_pause) override;
+  std::string position() const override { return position_; }
+  std::string end() const override { return end_; }
+  std::unique_ptr<env::SortedLoad> TakeLoad() override;
 
  private:
+  struct Size {
+    size_t versions = 0;
+    size_t bytes = 0;  // of the versions
+    size_t entries = 0;
+  };
+
+  static Size LargestPart(const v1::ShardStateRecord& state);
   bool EndsAt(absl::string_view key) const;
   // Each returns false when it has nothing more to do.
   absl::StatusOr<bool> DeriveNext();
@@ -54,11 +60,12 @@ class PartWriter {
   std::string end_;
   Tools tools_;
   Indexes only_;
+  EntryDeriver deriver_;
   std::optional<BuildSource> source_;  // of the snapshot, so it is destroyed first
+  const Size most_;
+  Size size_;
+  std::string position_;
   bool sorted_ = false;
-  size_t versions_ = 0;
-  size_t bytes_ = 0;
-  size_t entries_ = 0;
 };
 
 }  // namespace graphdb::shard

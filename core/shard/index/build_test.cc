@@ -171,7 +171,7 @@ TEST(IndexBuildTest, APartHasWhatTheBatchHasLeftAndIsIngestedOnce) {
   EXPECT_TRUE(shard.machine.State().needs_build_step);
   shard.Ingest(part);
   EXPECT_FALSE(shard.machine.State().needs_build_step);
-  EXPECT_FALSE(IsOpen(shard.State().indexes(), part));
+  EXPECT_FALSE(IsNext(shard.State().indexes(), part));
 }
 
 TEST(IndexBuildTest, AnOpenPartOutlivesNoVersionOfItsLoad) {
@@ -181,7 +181,7 @@ TEST(IndexBuildTest, AnOpenPartOutlivesNoVersionOfItsLoad) {
     const v1::IndexPart part = shard.Open();
     shard.machine.RaiseFloors(900, 0, 900);
     shard.machine.Collect(1000);
-    return IsOpen(shard.State().indexes(), part) &&
+    return IsNext(shard.State().indexes(), part) &&
            shard.machine.HasVersion(storage::NodeKey(ElementId(1)), 10);
   }));
 }
@@ -195,7 +195,7 @@ TEST(IndexBuildTest, AnImportThatRemovesTheGraphClosesThePart) {
   control.mutable_import_step()->set_step(v1::IMPORT_COPY);
   control.mutable_import_step()->set_clear(true);
   ASSERT_FALSE(shard.Control(control).control_refused);
-  EXPECT_FALSE(IsOpen(shard.State().indexes(), part));
+  EXPECT_FALSE(IsNext(shard.State().indexes(), part));
 }
 
 TEST(IndexBuildTest, AMarkLastsAsLongAsItsConstraintIsValidating) {

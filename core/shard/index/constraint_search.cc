@@ -8,11 +8,10 @@
 
 #include "core/base/coding.h"
 #include "core/base/status_macros.h"
-#include "core/graph/index_key.h"
 #include "core/shard/applier.h"
 #include "core/shard/index/counts.h"
 #include "core/shard/index/entries.h"
-#include "core/shard/node_filter.h"
+#include "core/shard/key_load.h"
 #include "core/shard/unique_keys.h"
 
 namespace graphdb::shard {
@@ -57,21 +56,29 @@ absl::StatusOr<v1::SearchResult> ListIndexKeys(const SearchContext& context,
   return result;
 }
 
-// Adds what the search asks about one element of its label.
-absl::Status AddToSummary(const v1::ConstraintSearch& search, const std::vector<std::string>& names,
-                          const std::string& key, absl::string_view record,
-                          v1::SearchResult* result) {
-  graph::PropertyMap values;
-  for (const std::string& name : names) {
-    GRAPHDB_ASSIGN_OR_RETURN(graph::Value value, DecodeProperty(key, record, name));
-    if (!value.is_null()) values.emplace(name, std::move(value));
+absl::Status AddHolder(const v1::ConstraintSearch& search, ElementId node, absl::string_view record,
+                       std::string* packed) {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<Hash128> hash,
+                           HashOfValues(record, search.properties()));
+  if (!hash.has_value()) return absl::OkStatus();
+  if (search.kind() == v1::ConstraintSearch::PACKED_KEYS) {
+    AppendPackedKey(*hash, node, packed);
+  } else {
+    PutBytes(packed, storage::UniqueKey(*hash, search.generation()));
+    PutBig64(packed, node.value());
   }
-  if (search.kind() == v1::ConstraintSearch::HOLDERS) {
-    const std::optional<std::string> exact = graph::ExactKeyOf(values, names);
-    if (!exact.has_value()) return absl::OkStatus();
-    PutBytes(result->mutable_packed(), UniqueKeyOf(*exact, search.generation()));
-    PutBig64(result->mutable_packed(), IdAt(key).value());
-  } else if (values.size() < names.size() && result->nodes().empty()) {
+  return absl::OkStatus();
+}
+
+// Adds what the search asks about one element of its label.
+absl::Status AddToSummary(const v1::ConstraintSearch& search, const std::string& key,
+                          absl::string_view record, v1::SearchResult* result) {
+  if (search.kind() != v1::ConstraintSearch::INCOMPLETE) {
+    return AddHolder(search, IdAt(key), record, result->mutable_packed());
+  }
+  for (const std::string& name : search.properties()) {
+    GRAPHDB_ASSIGN_OR_RETURN(const graph::Value value, DecodeProperty(key, record, name));
+    if (!value.is_null() || !result->nodes().empty()) continue;
     v1::ReadEntry* const incomplete = result->add_nodes();
     incomplete->set_key(key);
     incomplete->set_value(record.data(), record.size());
@@ -82,7 +89,6 @@ absl::Status AddToSummary(const v1::ConstraintSearch& search, const std::vector<
 absl::StatusOr<v1::SearchResult> SummarizeElements(const SearchContext& context,
                                                    const v1::SearchNodes& search) {
   const v1::NodeFilter& filter = search.filter();
-  const std::vector<std::string> names = NamesOf(search.constraint().properties());
   bool reads_all = false;
   if (!filter.relationships()) {
     GRAPHDB_ASSIGN_OR_RETURN(reads_all, IsDenseLabel(context.reader, context.shard,
@@ -98,7 +104,7 @@ absl::StatusOr<v1::SearchResult> SummarizeElements(const SearchContext& context,
     if (!record.has_value()) return absl::OkStatus();
     GRAPHDB_ASSIGN_OR_RETURN(const bool applies, ElementHasLabel(key, *record, filter.label()));
     if (!applies) return absl::OkStatus();
-    return AddToSummary(search.constraint(), names, key, *record, &result);
+    return AddToSummary(search.constraint(), key, *record, &result);
   };
   GRAPHDB_ASSIGN_OR_RETURN(const std::string resume,
                            scan.Walk(PositionsOf(SlotsOf(context.state).ranges()),

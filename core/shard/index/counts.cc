@@ -150,6 +150,37 @@ absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
   return absl::OkStatus();
 }
 
+absl::Status ElementCounter::Add(const v1::IndexState& state, absl::string_view key,
+                                 absl::string_view record, int64_t step) {
+  for (const v1::ShardIndex& index : state.indexes()) {
+    if (HasTerms(index)) GRAPHDB_RETURN_IF_ERROR(CountTerms(index, key, record, step, &totals_));
+  }
+  const auto add = [step](absl::string_view name, Tally* tally) {
+    auto found = tally->find(name);
+    if (found == tally->end()) found = tally->emplace(name, 0).first;
+    found->second += step;
+    return absl::OkStatus();
+  };
+  if (IsEdgeKey(key)) return add(TypeOfEdge(key), &relationships_);
+  GRAPHDB_ASSIGN_OR_RETURN(const graph::EncodedNode parts, graph::SplitNode(record));
+  return add(parts.labels, &nodes_);
+}
+
+absl::StatusOr<CountMap> ElementCounter::Take() {
+  CountMap counts = std::exchange(totals_, {});
+  for (const auto& [type, count] : std::exchange(relationships_, {})) {
+    counts[{Counted::kRelationships, ""}] += count;
+    counts[{Counted::kRelationships, type}] += count;
+  }
+  for (const Tally::value_type& nodes : std::exchange(nodes_, {})) {
+    counts[{Counted::kNodes, ""}] += nodes.second;
+    GRAPHDB_RETURN_IF_ERROR(graph::ForEachEncodedLabel(nodes.first, [&](absl::string_view label) {
+      counts[{Counted::kNodes, std::string(label)}] += nodes.second;
+    }));
+  }
+  return counts;
+}
+
 absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const CountMap& deltas,
                                env::KvBatch* batch) {
   for (const auto& [name, delta] : deltas) {

@@ -32,6 +32,22 @@ using CountMap = std::map<std::pair<Counted, std::string>, int64_t>;
 // Adds `step` for a live element. `key` is a node's or an out edge's.
 absl::Status CountElement(const v1::IndexState& state, absl::string_view key,
                           absl::string_view record, int64_t step, CountMap* counts);
+// CountElement for many elements. It decodes each combination of labels, and each type, only once.
+class ElementCounter {
+ public:
+  absl::Status Add(const v1::IndexState& state, absl::string_view key, absl::string_view record,
+                   int64_t step);
+  // Returns the counts, and begins again.
+  absl::StatusOr<CountMap> Take();
+
+ private:
+  using Tally = std::map<std::string, int64_t, std::less<>>;
+
+  Tally nodes_;          // by their encoded labels
+  Tally relationships_;  // by type
+  CountMap totals_;
+};
+
 // The keys of the totals of one index.
 storage::KeyRange TextTotalKeys(ShardId shard, const v1::ShardIndex& index);
 absl::Status AddToStoredCounts(const env::KvReader& reader, ShardId shard, const CountMap& deltas,

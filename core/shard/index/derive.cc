@@ -116,29 +116,29 @@ class CommitSummary {
 };
 
 // A range of versions is only ever deleted together with all the others of the shard.
-absl::Status FollowElement(const env::KvReader& reader, ShardId shard, LoadedIndexes& loaded,
-                           const Op& op, env::KvBatch* derived) {
+absl::Status FollowElement(const DeriveContext& context, LoadedIndexes& loaded,
+                           EntryDeriver& deriver, const Op& op, env::KvBatch* derived) {
   const Indexes& indexes = loaded.state().indexes();
   if (op.kind == OpKind::kPut) {
     GRAPHDB_RETURN_IF_ERROR(loaded.LoadForVersion(op.key, op.value));
-    return ForEachEntry(shard, indexes, op.key, op.value,
-                        [&](std::string entry, absl::string_view value) {
-                          derived->Put(std::move(entry), std::string(value));
-                        });
+    return deriver.ForEachEntry(indexes, op.key, op.value,
+                                [&](absl::string_view entry, absl::string_view value) {
+                                  derived->Put(std::string(entry), std::string(value));
+                                });
   }
   if (op.kind == OpKind::kDeleteRange) {
     for (const Tag tag : {Tag::kPropertyIndex, Tag::kLabelIndex}) {
-      storage::KeyRange all = storage::ShardKeyRange(tag, shard);
+      storage::KeyRange all = storage::ShardKeyRange(tag, context.shard);
       derived->DeleteRange(std::move(all.begin), std::move(all.end));
     }
     return absl::OkStatus();
   }
-  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, reader.Get(op.key));
+  GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> value, context.reader.Get(op.key));
   if (!value.has_value() || GRAPHDB_MUTANT("rule-X1.removes-entries")) return absl::OkStatus();
   GRAPHDB_RETURN_IF_ERROR(loaded.LoadForVersion(op.key, *value));
-  return ForEachEntry(shard, indexes, op.key, *value, [&](std::string entry, absl::string_view) {
-    derived->Delete(std::move(entry));
-  });
+  return deriver.ForEachEntry(
+      indexes, op.key, *value,
+      [&](absl::string_view entry, absl::string_view) { derived->Delete(std::string(entry)); });
 }
 
 }  // namespace
@@ -148,6 +148,7 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
   const auto& [reader, nodes, shard, origin, additions, journals_values] = context;
   env::KvBatch derived;
   LoadedIndexes loaded(reader, shard, *state);
+  EntryDeriver deriver(shard);
   CommitSummary summary(context, loaded);
   auto addition = additions.begin();
   bool has_versions = false;
@@ -162,7 +163,7 @@ absl::StatusOr<bool> Derive(const DeriveContext& context, v1::IndexState* state,
     if (tag != Tag::kNode && tag != Tag::kEdge) continue;
     has_versions = true;
     if (indexes && (tag == Tag::kNode || follows_edges)) {
-      GRAPHDB_RETURN_IF_ERROR(FollowElement(reader, shard, loaded, op, &derived));
+      GRAPHDB_RETURN_IF_ERROR(FollowElement(context, loaded, deriver, op, &derived));
     }
     if (origin == Origin::kClient) GRAPHDB_RETURN_IF_ERROR(summary.Add(op, is_addition));
   }

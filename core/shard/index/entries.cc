@@ -195,9 +195,21 @@ absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
   return absl::OkStatus();
 }
 
-absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,
-                          absl::string_view value,
-                          absl::FunctionRef<void(std::string, absl::string_view)> take) {
+template <typename Head>
+absl::string_view EntryDeriver::Entry(storage::Tag tag, Head head, absl::string_view middle,
+                                      absl::string_view position_and_timestamp) {
+  constexpr size_t kPrefixBytes = storage::kKeyHeadBytes + sizeof(uint16_t) + sizeof(Head);
+  const size_t size = kPrefixBytes + middle.size() + position_and_timestamp.size();
+  if (entry_.size() < size) entry_.resize(size);
+  char* at = StoreBig(entry_.data(), storage::kGraphId);
+  *at++ = static_cast<char>(tag);
+  at = StoreBig(StoreBig(at, shard_.value()), head);
+  absl::c_copy(position_and_timestamp, absl::c_copy(middle, at));
+  return {entry_.data(), size};
+}
+
+absl::Status EntryDeriver::ForEachEntry(const Indexes& indexes, absl::string_view key,
+                                        absl::string_view value, Take take) {
   GRAPHDB_ASSIGN_OR_RETURN(const bool tombstone, storage::IsTombstone(key, value));
   absl::string_view logical;
   Timestamp ts;
@@ -210,16 +222,17 @@ absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_vi
   for (const v1::ShardIndex& index : indexes) {
     if (index.number() != kLabelIndexNumber) {
       const auto add = [&](absl::string_view index_key, absl::string_view content) {
-        take(absl::StrCat(PropertyPrefix(shard, index.number()), index_key, position_and_timestamp),
+        take(Entry(storage::Tag::kPropertyIndex, index.number(), index_key, position_and_timestamp),
              content);
       };
       GRAPHDB_RETURN_IF_ERROR(DeriveKeys(index, logical, record, add));
     } else if (!IsEdgeKey(key)) {
-      ByteReader in(record.substr(std::min<size_t>(record.size(), 1)));
-      GRAPHDB_ASSIGN_OR_RETURN(const std::vector<std::string> labels, graph::DecodeLabels(&in));
-      for (const std::string& label : labels) {
-        take(absl::StrCat(LabelPrefix(shard, label), position_and_timestamp), {});
-      }
+      const auto add = [&](absl::string_view label) {
+        const auto length = static_cast<uint16_t>(label.size());
+        take(Entry(storage::Tag::kLabelIndex, length, label, position_and_timestamp), {});
+      };
+      GRAPHDB_ASSIGN_OR_RETURN(const graph::EncodedNode parts, graph::SplitNode(record));
+      GRAPHDB_RETURN_IF_ERROR(graph::ForEachEncodedLabel(parts.labels, add));
     }
   }
   return absl::OkStatus();

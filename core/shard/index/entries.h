@@ -5,7 +5,7 @@
 // visible to a read that sees the version. The kinds of indexes differ only in their keys and
 // values.
 //
-// Pure functions; thread-safe.
+// Pure functions; thread-safe. An EntryDeriver is not synchronized.
 #pragma once
 
 #include <cstddef>
@@ -55,10 +55,28 @@ absl::Status CheckAnalyzer(const v1::ShardIndex& index);
 // index key.
 absl::Status ForEachIndexKey(const Indexes& indexes, absl::string_view record,
                              absl::FunctionRef<void(uint32_t, absl::string_view)> take);
-// Gives `take` the engine key and the value of each entry. `key` and `value` are those of a version
-// of a node or an edge in the engine; kDataLoss if they are malformed.
-absl::Status ForEachEntry(ShardId shard, const Indexes& indexes, absl::string_view key,
-                          absl::string_view value,
-                          absl::FunctionRef<void(std::string, absl::string_view)> take);
+
+// Derives the entries of one version after another, without allocating memory for each.
+class EntryDeriver {
+ public:
+  using Take = absl::FunctionRef<void(absl::string_view key, absl::string_view value)>;
+
+  explicit EntryDeriver(ShardId shard) : shard_(shard) {}
+
+  // Gives `take` the engine key and the value of each entry, which last for that call. `key` and
+  // `value` are those of a version of a node or an edge in the engine; kDataLoss if they are
+  // malformed.
+  absl::Status ForEachEntry(const Indexes& indexes, absl::string_view key, absl::string_view value,
+                            Take take);
+
+ private:
+  // Makes an entry of these parts, of which `head` is a label's length or an index's number.
+  template <typename Head>
+  absl::string_view Entry(storage::Tag tag, Head head, absl::string_view middle,
+                          absl::string_view position_and_timestamp);
+
+  const ShardId shard_;
+  std::string entry_;  // it only grows, and holds the entry at its front
+};
 
 }  // namespace graphdb::shard

@@ -30,12 +30,6 @@ std::string SchemaKey(ShardId shard) {
   return storage::ShardKey(storage::Tag::kShardMeta, shard, "schema");
 }
 
-absl::StatusOr<v1::Schema> StoredSchema(const env::KvReader& reader, ShardId shard) {
-  GRAPHDB_ASSIGN_OR_RETURN(auto schema, GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
-  if (!schema.has_value()) return absl::DataLossError("the shard's schema is missing");
-  return *std::move(schema);
-}
-
 void StoreSchema(ShardId shard, v1::Schema schema, v1::IndexState* state, env::KvBatch* batch) {
   state->set_schema_revision(schema.revision());
   state->set_enforced_since(schema.enforced_since());
@@ -241,16 +235,10 @@ absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
   return PutScanMark(schema, mark, state->mutable_indexes());
 }
 
-absl::StatusOr<std::vector<uint64_t>> KeySetsBeingBuilt(const env::KvReader& reader,
-                                                        ShardId shard) {
-  GRAPHDB_ASSIGN_OR_RETURN(const auto schema,
-                           GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
-  std::vector<uint64_t> generations;
-  if (!schema.has_value()) return generations;
-  for (const v1::KeySet& set : schema->key_sets()) {
-    if (set.complete_from() == 0 && !set.retired()) generations.push_back(set.generation());
-  }
-  return generations;
+absl::StatusOr<v1::Schema> StoredSchema(const env::KvReader& reader, ShardId shard) {
+  GRAPHDB_ASSIGN_OR_RETURN(auto schema, GetRecord<v1::Schema>(reader, "schema", SchemaKey(shard)));
+  if (!schema.has_value()) return absl::DataLossError("the shard's schema is missing");
+  return *std::move(schema);
 }
 
 absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
@@ -271,6 +259,22 @@ absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
   v1::IndexState named = loaded.state();
   AddNames(reply->schema().indexes(), &named);
   ReportProgress(state, named.indexes(), reply);
+  return absl::OkStatus();
+}
+
+absl::Status ReportOpenPart(const env::KvReader& reader, ShardId shard, const std::string& position,
+                            v1::ShardControlReply* reply) {
+  GRAPHDB_ASSIGN_OR_RETURN(auto state,
+                           GetRecord<v1::ShardStateRecord>(reader, "shard state", StateKey(shard)));
+  if (!state.has_value()) return absl::OkStatus();
+  for (v1::ShardIndex& index : *state->mutable_indexes()->mutable_indexes()) {
+    if (index.part_open()) index.set_cursor(position);
+  }
+  v1::ShardControlReply ahead;
+  GRAPHDB_RETURN_IF_ERROR(ReportSchema(reader, shard, *state, &ahead));
+  if (absl::c_equal(ahead.unbuilt(), reply->unbuilt())) {
+    *reply->mutable_unbuilt_percent() = ahead.unbuilt_percent();
+  }
   return absl::OkStatus();
 }
 

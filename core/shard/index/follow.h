@@ -34,13 +34,15 @@ absl::Status SplitSchemaIfLarge(const env::KvReader& reader, ShardId shard, v1::
 absl::StatusOr<bool> ApplyScanMark(const env::KvReader& reader, ShardId shard,
                                    const v1::ScanMark& mark, v1::ShardStateRecord* state);
 
-// The generations of the sets of unique keys that the shard's schema shows as neither complete nor
-// retired.
-absl::StatusOr<std::vector<uint64_t>> KeySetsBeingBuilt(const env::KvReader& reader, ShardId shard);
+// A large schema is returned without its definitions. kDataLoss if the shard has none.
+absl::StatusOr<v1::Schema> StoredSchema(const env::KvReader& reader, ShardId shard);
 
 // Sets `schema`, `unbuilt`, `unbuilt_percent` and `scan_marks`. The label index has the empty name.
 // A large schema is reported without its definitions.
 absl::Status ReportSchema(const env::KvReader& reader, ShardId shard,
                           const v1::ShardStateRecord& state, v1::ShardControlReply* reply);
+// Raises `unbuilt_percent` for an open part that has been read up to the version `position`.
+absl::Status ReportOpenPart(const env::KvReader& reader, ShardId shard, const std::string& position,
+                            v1::ShardControlReply* reply);
 
 }  // namespace graphdb::shard

@@ -185,9 +185,9 @@ TEST_F(KindsTest, AnotherVersionOfAnAnalyzerDerivesNothing) {
   indexes[0].set_number(1);
   indexes[0].set_analyzer_version(text::kAnalyzerVersion + 1);
   const v1::TxnWrite write = Writing(1, Value::String("a")).writes(0);
-  const absl::Status status =
-      ForEachEntry(kShard, indexes, storage::VersionedKey(write.key(), Timestamp(1)),
-                   "\1" + write.value(), [](const std::string&, absl::string_view) { FAIL(); });
+  const absl::Status status = EntryDeriver(kShard).ForEachEntry(
+      indexes, storage::VersionedKey(write.key(), Timestamp(1)), "\1" + write.value(),
+      [](absl::string_view, absl::string_view) { FAIL(); });
   EXPECT_TRUE(absl::IsUnimplemented(status)) << status;
 }
 

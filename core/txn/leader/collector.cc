@@ -6,7 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/index/build.h"
-#include "core/shard/index/follow.h"
+#include "core/shard/stored_key_sets.h"
 
 namespace graphdb::txn {
 namespace {
@@ -41,8 +41,8 @@ bool Collector::WaitsForPart() const {
 void Collector::NoteSchema() {
   const uint64_t revision = replica_.state().schema_revision;
   if (!replica_.state().walking || std::exchange(schema_revision_, revision) == revision) return;
-  const auto sets = shard::KeySetsBeingBuilt(replica_.engine(), replica_.options().shard);
-  building_keys_ = sets.ok() && !sets->empty();
+  const auto sets = shard::StoredKeySets::Load(replica_.engine(), replica_.options().shard);
+  building_keys_ = sets.ok() && sets->AnyIsBeingBuilt();
 }
 
 bool Collector::IsIdle() const {

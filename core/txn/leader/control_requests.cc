@@ -56,6 +56,9 @@ void StartControl(LocalReplica& replica, Proposals& proposals, ReadFloor& floor,
   if (control.has_scan_mark() && !shard::FeaturesOf(replica.state()).sorted_builds) {
     return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
   }
+  if (control.has_add_keys() && !shard::FeaturesOf(replica.state()).whole_builds) {
+    return replica.outbox().Reply(id, v1::SHARD_OLD_VERSION);
+  }
   // Commits that are proposed later take a higher timestamp instead of being refused at apply.
   if (control.has_close() && !GRAPHDB_MUTANT("rule-C2.close")) {
     floor.Raise(Timestamp(control.close()));

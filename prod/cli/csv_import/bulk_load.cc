@@ -13,6 +13,7 @@
 #include "google/protobuf/arena.h"
 #include "prod/cli/csv_import/import_method.h"
 #include "prod/cli/csv_import/scratch.h"
+#include "prod/env/job_thread.h"
 #include "prod/env/os_random.h"
 
 namespace graphdb::cli::csv {
@@ -93,7 +94,7 @@ absl::Status SortRows(const BulkLoadJob& job, migrate::RowLoad* load) {
   terminal::Progress progress("Sorting", "rows");
   const auto total = static_cast<double>(job.summary.nodes + job.summary.relationships);
   uint64_t rows = 0;
-  // Destroying a future waits for its thread.
+  std::deque<prod::JobThread> encoders(threads);  // each waits for its running job when it ends
   std::deque<std::future<absl::StatusOr<migrate::EncodedRows>>> pending;
   const auto collect = [&](size_t left) -> absl::Status {
     for (; pending.size() > left; pending.pop_front()) {
@@ -105,9 +106,12 @@ absl::Status SortRows(const BulkLoadJob& job, migrate::RowLoad* load) {
   GRAPHDB_RETURN_IF_ERROR(job.files.Read([&](RowBatch batch) {
     rows += batch.rows.size();
     progress.Update(rows, static_cast<double>(rows) / total);
-    pending.push_back(std::async(std::launch::async, [&job, load, batch = std::move(batch)] {
+    prod::JobThread& encoder = encoders[batch.number % threads];
+    std::packaged_task encode([&job, load, batch = std::move(batch)] {
       return EncodeBatch(batch, job.first_id, load->encoder());
-    }));
+    });
+    pending.push_back(encode.get_future());
+    encoder.Add([encode = std::move(encode)]() mutable { encode(); });
     return collect(threads);
   }));
   GRAPHDB_RETURN_IF_ERROR(collect(0));

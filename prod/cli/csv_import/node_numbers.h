@@ -61,6 +61,8 @@ class NodeNumbers {
   void DeclareSpace(const std::string& name, bool integers);
   std::optional<Space> FindSpace(const std::string& name) const;
 
+  // Has the processor fetch the place of an id in the table, for a call that follows soon.
+  void Prefetch(const Space& space, Id id) const { ids_.prefetch(EntryOf(space, id, 0)); }
   Fault AddNode(const Space& space, Id id, uint32_t number);
   // Ends are numbered from 0, in the order of the calls.
   Fault AddEnd(const Space& space, Id id);

@@ -238,6 +238,9 @@ absl::Status RowConverter::CheckCell(const Row& row, size_t index) {
 
 absl::Status RowConverter::Check(const Row& row, uint32_t number) {
   GRAPHDB_RETURN_IF_ERROR(CheckWidth(row));
+  for (const IdColumns* const id : {&id_, &start_, &end_}) {
+    if (!id->indexes.empty()) numbers_->Prefetch(id->space, CellsAt(row, id->indexes));
+  }
   const size_t width = std::min(row.size(), columns_.size());
   for (size_t i = 0; i < width; ++i) GRAPHDB_RETURN_IF_ERROR(CheckCell(row, i));
   GRAPHDB_RETURN_IF_ERROR(AddIds(row, number));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -19,11 +20,17 @@ constexpr absl::string_view kEscapedQuote = "\\\"";
 
 bool EndsLine(char c) { return c == '\n' || c == '\r'; }
 
+// find_first_not_of would fill a table for each call.
+bool HasOtherThan(absl::string_view text, absl::string_view characters) {
+  return absl::c_any_of(text,
+                        [characters](char c) { return !absl::c_linear_search(characters, c); });
+}
+
 }  // namespace
 
 bool Row::IsBlank() const {
   for (size_t i = 0; i < size(); ++i) {
-    if ((*this)[i].find_first_not_of(" \t\x1a") != absl::string_view::npos) return false;
+    if (HasOtherThan((*this)[i], " \t\x1a")) return false;
   }
   return true;
 }
@@ -194,7 +201,7 @@ absl::StatusOr<const Row*> RowReader::ReadRow() {
       row_text_.clear();
     }
     const absl::string_view text = TakeLine(pending_.size());
-    in_row_ = in_row_ || text.find_first_not_of(" \r\n") != absl::string_view::npos;
+    in_row_ = in_row_ || HasOtherThan(text, " \r\n");
     if (escapes_ == Escapes::kIfNeeded) row_text_.append(text.data(), text.size());
     const absl::Status parsed = escapes_ == Escapes::kOn ? ParseEscaped(text) : Parse(text);
     malformed_ = !parsed.ok();

@@ -37,11 +37,13 @@ DerivedRows RowsOfVersions(const env::KvReader& engine, const v1::IndexState& in
       rows.has_garbage = rows.has_garbage || !live;
       if (!storage::IsElementKey(key)) continue;
       const Slot slot = storage::SlotOfKey(key);
-      const auto add = [&](const std::string& entry, absl::string_view value) {
-        rows.entries.insert(shard::RowOfEntry(slot, entry, value));
+      const auto add = [&](absl::string_view entry, absl::string_view value) {
+        shard::RestoredRow row;
+        shard::MakeRowOfEntry(slot, entry, value, &row);
+        rows.entries.insert(std::move(row));
       };
-      GRAPHDB_CHECK_OK(
-          shard::ForEachEntry(ShardId(0), indexes.indexes(), it->key(), it->value(), add));
+      GRAPHDB_CHECK_OK(shard::EntryDeriver(ShardId(0))
+                           .ForEachEntry(indexes.indexes(), it->key(), it->value(), add));
       if (!live) continue;
       GRAPHDB_CHECK_OK(
           shard::CountElement(indexes, key, it->value().substr(1), 1, &rows.counts[slot]));
