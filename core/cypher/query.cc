@@ -68,8 +68,8 @@ bool Plan::profile() const { return statement_->profile; }
 bool Plan::explain() const { return statement_->explain; }
 
 bool Plan::Exceeds(const image::GraphImage& image) const {
-  if (matches_relationships_ && !image.has_relationships) return true;
-  return reads_relationship_properties_ && !image.relationship_properties.complete();
+  if (!image.scope.types.Covers(scope_.types)) return true;
+  return scope_.relationship_properties && !image.relationship_properties.complete();
 }
 
 // Before the first row: whether a slip in a name is noticed can't depend on the graph.
@@ -113,7 +113,9 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->covers_other_plans_ = analysis.reads_repeat && !needs.ordered_search;
   plan->may_end_early_ = needs.may_end_early;
   plan->scans_image_ = needs.scans_image;
-  plan->reads_relationship_properties_ = needs.relationship_properties;
+  plan->scope_ = analysis.scope;
+  plan->scope_.relationship_properties =
+      needs.relationship_properties && plan->scope_.has_relationships();
   int lines = 0;
   Number(*plan->root_, &lines);
   plan->columns_ = analysis.columns;
@@ -125,7 +127,6 @@ absl::StatusOr<std::shared_ptr<const Plan>> Prepare(absl::string_view text,
   plan->changes_schema_ = analysis.changes_schema;
   plan->needs_admin_ = analysis.needs_admin;
   plan->calls_builtin_ = analysis.calls_builtin;
-  plan->matches_relationships_ = analysis.matches_relationships;
   plan->uses_graph_ = analysis.uses_graph;
   plan->is_repeatable_ = analysis.is_repeatable;
   if (plan->statement_->explain) {

@@ -19,7 +19,9 @@ class ImageModel {
  public:
   // Returns false if the shard no longer has the graph of that timestamp.
   bool AddShard(const env::KvReader& engine, ShardId shard, Timestamp ts);
-  void ForgetRelationships() { relationships_.clear(); }
+  void KeepTypes(const graph::NameSet& types) {
+    std::erase_if(relationships_, [&types](const auto& one) { return !types.Has(one.type); });
+  }
   size_t elements() const { return nodes_.size() + relationships_.size(); }
   MaybeViolation Check(const image::GraphImage& image) const;
 

@@ -23,10 +23,13 @@ constexpr Threshold kShortLoadElements{"image-short-load", 4'000'000};
 constexpr uint64_t kWaitDivisor = 4;
 // No statement waits for a load that, at this speed, ends after half of the statement's time.
 constexpr Duration kLoadPerElement = Duration::Microseconds(2);
-constexpr int64_t kSavedBytesPerMicrosecond = 50;
+constexpr int64_t kSavedBytesPerMicrosecond = 200;
 // Applying a change costs about as much as reading this many elements from the shards.
 constexpr uint64_t kReadsPerChange = 16;
 constexpr uint64_t kBytesPerChange = 64;
+// A graph with at most so many elements is loaded with all its properties and types.
+constexpr Threshold kWholeLoadElements{"image-whole-load", 100'000};
+constexpr uint64_t kSavedBytesPerElement = 32;
 constexpr Threshold kSmallGraphElements{"image-small-graph", 1000};
 
 constexpr Duration kUnusedMax = Duration::Seconds(3600);
@@ -66,12 +69,14 @@ Task<T> AwaitFor(env::Scheduler& scheduler, Completion<T> done, Duration patienc
 std::string DescribeImage(const image::GraphImage& image) {
   const image::Footprint size = image.footprint();
   const bool complete =
-      image.node_properties.complete() && image.relationship_properties.complete();
+      image.node_properties.complete() &&
+      (image.relationship_properties.complete() || !image.scope.has_relationships());
   return absl::StrCat(
       "the read cache holds ", image.nodes.live(), " nodes and ", image.relationships.live(),
       " relationships in ", size.memory() >> 20, " MiB",
       size.mapped == 0 ? "" : absl::StrCat(" and ", size.mapped >> 20, " MiB on disk"),
-      complete ? "" : ", without some of their properties");
+      complete ? "" : ", without some of their properties",
+      image.scope.types.all || image.scope.types.empty() ? "" : ", and without some types");
 }
 
 }  // namespace
@@ -88,13 +93,37 @@ ImageCache::Facts ImageCache::facts() const {
   return {generation_, newest_.has_value(), least + for_changes - std::min(for_changes, missed_)};
 }
 
-bool ImageCache::Serves(Need need) const {
-  return newest_.has_value() && (newest_->image->has_relationships || !need.relationships);
+bool ImageCache::Serves(const Need& need) const {
+  return newest_.has_value() && !newest_->image->Lacks(need.scope);
 }
 
-uint64_t ImageCache::ElementsFor(Need need) const {
+uint64_t ImageCache::ElementsFor(const graph::ReadScope& scope) const {
   const graph::Catalog& counts = catalog_.Get();
-  return counts.nodes + (need.relationships ? counts.relationships : 0);
+  return counts.nodes + (scope.has_relationships() ? counts.relationships : 0);
+}
+
+const image::GraphImage* ImageCache::Held() const {
+  const std::optional<DatedImage>& held = newest_.has_value() ? newest_ : behind_;
+  return held.has_value() ? held->image.get() : nullptr;
+}
+
+graph::ReadScope ImageCache::ScopeToLoad(graph::ReadScope wanted) const {
+  const image::GraphImage* const held = Held();
+  const bool is_small = ElementsFor(graph::ReadScope::All()) <= kWholeLoadElements();
+  const bool scans_again = held != nullptr && !file_.Adds(held->scope, wanted);
+  if (is_small || (scans_again && held->Lacks({wanted.keys}))) wanted.keys = graph::NameSet::All();
+  const bool lacks_types = scans_again && held->scope.has_relationships() &&
+                           held->Lacks({{}, wanted.types, wanted.relationship_properties});
+  if (wanted.has_relationships() && (is_small || lacks_types)) {
+    wanted = {std::move(wanted.keys), graph::NameSet::All(), true};
+  }
+  if (held != nullptr) wanted.Add(held->scope);
+  return wanted;
+}
+
+Duration ImageCache::TimeToReadFile() const {
+  return Duration::Microseconds(static_cast<int64_t>(disk_.saved_bytes()) /
+                                kSavedBytesPerMicrosecond);
 }
 
 Task<image::ImageRef> ImageCache::Open(Timestamp ts, Need need, TimeLimit limit,
@@ -124,7 +153,7 @@ Task<image::ImageRef> ImageCache::Open(Timestamp ts, Need need, TimeLimit limit,
     image::ImageRef image = co_await AwaitFor(scheduler, moved, patience);
     if (image != nullptr) {
       ++totals_.statements_total;
-      if (image->has_relationships) missed_ = 0;
+      if (image->scope.has_relationships()) missed_ = 0;
       experience->lack.clear();
       co_return image;
     }
@@ -143,18 +172,24 @@ void ImageCache::Count(const Experience& experience) {
   totals_.misses_total += experience.lack.empty() ? 0 : 1;
 }
 
-bool ImageCache::LoadFor(Need need, Instant until) {
+bool ImageCache::LoadFor(const Need& need, Instant until) {
   const uint64_t nodes = catalog_.Get().nodes;
-  const uint64_t elements = ElementsFor(need);
+  const uint64_t elements = ElementsFor(need.scope);
+  const bool is_saved = newest_.has_value() && file_.Adds(newest_->image->scope, need.scope);
+  // An image that has the right kind of elements is completed at the first request.
+  const bool is_partial = newest_.has_value() && (newest_->image->scope.has_relationships() ||
+                                                  !need.scope.has_relationships());
+  const bool is_earned = need.reads + missed_ >= elements / kLoadDivisor;
   if (!loading_ && Now() >= next_load_ && dropped_.expired() &&
-      need.reads + missed_ >= elements / kLoadDivisor) {
+      (is_saved || is_partial || is_earned)) {
     const uint64_t space = context_.options.read_cache_bytes + disk_.budget();
     constexpr char kTooLarge[] =
         "the graph does not fit into query.read_cache and query.read_cache_disk";
     if ((too_large_ == 0 || elements < too_large_) &&
         image::LeastBytes(nodes, elements - nodes) <= space) {
-      BeginLoad(need.relationships ? Goal::kAll : Goal::kNodes,
-                kLoadPerElement * static_cast<int64_t>(elements - (newest_ ? nodes : 0)));
+      const bool has_nodes = newest_.has_value() && !newest_->image->Lacks({need.scope.keys});
+      const auto scanned = static_cast<int64_t>(elements - (has_nodes ? nodes : 0));
+      BeginLoad({ScopeToLoad(need.scope)}, is_saved ? TimeToReadFile() : kLoadPerElement * scanned);
     } else if (too_large_ == 0 && std::exchange(obstacle_, kTooLarge) != kTooLarge) {
       Log(env::LogLevel::kWarning, "the read cache is not used: " + obstacle_);
     }
@@ -167,23 +202,41 @@ void ImageCache::BeginLoad(Goal goal, Duration expected) {
   loading_ = {Now() + expected, {}};
   Spawn(Load(goal), [this, goal, begun = Now()](const absl::Status& status) {
     // Just after a start, the shards may have no leaders yet.
-    has_tried_file_ = goal != Goal::kSaved || !absl::IsUnavailable(status);
-    if (!status.ok() && goal != Goal::kSaved) NoteFailedLoad(status, goal, Now() - begun);
+    has_tried_file_ = !goal.only_saved || !absl::IsUnavailable(status);
+    if (!status.ok() && !goal.only_saved) NoteFailedLoad(status, goal, Now() - begun);
     Loading ended = std::exchange(loading_, std::nullopt).value_or(Loading());
     for (Completion<bool>& waiter : ended.waiting) ResolveOnce(waiter, true);
   });
 }
 
-void ImageCache::NoteFailedLoad(const absl::Status& status, Goal goal, Duration took) {
+void ImageCache::NoteFailedLoad(const absl::Status& status, const Goal& goal, Duration took) {
   GRAPHDB_COVER("image.load_failed");
   next_load_ = Now() + std::max(kPauseMin, took * kPausesPerFailedLoad);
   obstacle_ = std::string(status.message());
   if (absl::IsResourceExhausted(status)) {
-    too_large_ = std::max<uint64_t>(1, ElementsFor({0, goal == Goal::kAll}));
+    too_large_ = std::max<uint64_t>(1, ElementsFor(goal.scope));
   }
   if (absl::IsResourceExhausted(status) || absl::IsDataLoss(status)) {
     Log(env::LogLevel::kWarning, "the read cache is not used: " + obstacle_);
   }
+}
+
+Task<std::optional<DatedImage>> ImageCache::ReadFile(graph::ReadScope scope) {
+  if (Held() != nullptr) {
+    if (!file_.Adds(Held()->scope, scope)) co_return std::nullopt;
+    co_await file_.AwaitIdle();
+  }
+  if (!file_.readable()) co_return std::nullopt;
+  absl::StatusOr<DatedImage> saved =
+      co_await file_.Read(origin_.StoreAndHistory(), std::move(scope));
+  if (saved.ok()) {
+    GRAPHDB_COVER("image.restored");
+    co_return *std::move(saved);
+  }
+  GRAPHDB_COVER("image.file_refused");
+  Log(env::LogLevel::kInfo,
+      absl::StrCat("the saved read cache is not used: ", saved.status().message()));
+  co_return std::nullopt;
 }
 
 Task<absl::Status> ImageCache::Load(Goal goal) {
@@ -191,22 +244,17 @@ Task<absl::Status> ImageCache::Load(Goal goal) {
   if ((newest_ || behind_) && loaded_from_ != origin) Drop(kOtherOrigin);
   loaded_from_ = origin;
   used_at_ = Now();
-  if (!newest_ && !behind_ && file_.readable()) {
-    absl::StatusOr<DatedImage> saved = co_await file_.Read(origin_.StoreAndHistory());
-    if (saved.ok()) {
-      GRAPHDB_COVER("image.restored");
-      behind_ = *std::move(saved);
-    } else {
-      GRAPHDB_COVER("image.file_refused");
-      Log(env::LogLevel::kInfo,
-          absl::StrCat("the saved read cache is not used: ", saved.status().message()));
-    }
+  std::optional<DatedImage> saved = co_await ReadFile(goal.scope);
+  if (saved.has_value() && !newest_.has_value()) {
+    Free(&behind_);
+    behind_ = std::exchange(saved, std::nullopt);
   }
   const Instant begun = Now();
   std::optional<DatedImage> loaded;
   const txn::TransactionManager::Body body =
       [&](txn::GraphTransaction& transaction) -> txn::AsyncOr<std::string> {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(loaded, co_await ImageAt(transaction.start_ts(), goal));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(
+        loaded, co_await ImageAt(transaction.start_ts(), goal, std::exchange(saved, std::nullopt)));
     co_return std::string();
   };
   txn::RunRequest how;
@@ -231,23 +279,29 @@ Task<absl::Status> ImageCache::Load(Goal goal) {
   co_return absl::OkStatus();
 }
 
-txn::AsyncOr<DatedImage> ImageCache::ImageAt(Timestamp ts, Goal goal) {
+txn::AsyncOr<DatedImage> ImageCache::ImageAt(Timestamp ts, Goal goal,
+                                             std::optional<DatedImage> saved) {
   absl::StatusOr<DatedImage> dated = absl::FailedPreconditionError("there is no image");
-  if (newest_.has_value()) dated = co_await MoveTo(ts);
+  if (saved.has_value()) {
+    dated = co_await CatchUp(Source(), *std::move(saved), ts, /*may_scan=*/false);
+    if (!dated.ok() && !IsLasting(dated.status())) co_return dated;
+    if (!dated.ok()) file_.Discard();
+  }
+  if (!dated.ok() && newest_.has_value()) dated = co_await MoveTo(ts);
   if (!dated.ok() && behind_.has_value()) {
-    dated = co_await CatchUp(Source(), *behind_, ts, /*may_scan=*/goal != Goal::kSaved);
+    dated = co_await CatchUp(Source(), *behind_, ts, /*may_scan=*/!goal.only_saved);
     if (dated.ok()) ++totals_.reuses_total;
-    const bool scan_is_left = goal == Goal::kSaved && absl::IsOutOfRange(dated.status());
+    const bool scan_is_left = goal.only_saved && absl::IsOutOfRange(dated.status());
     if (IsLasting(dated.status()) && !scan_is_left) Drop(dated.status().message());
   }
-  if (goal == Goal::kSaved) co_return dated;
+  if (goal.only_saved) co_return dated;
   if (IsLasting(dated.status())) {
     file_.Discard();
-    dated = co_await LoadNodes(Source(), ts);
+    dated = co_await LoadNodes(Source(), ts, goal.scope.keys);
     if (dated.ok()) ++totals_.loads_total;
   }
-  if (!dated.ok() || goal == Goal::kNodes || dated->image->has_relationships) co_return dated;
-  co_return co_await LoadRelationships(Source(), *std::move(dated));
+  if (!dated.ok() || dated->image->scope.Covers(goal.scope)) co_return dated;
+  co_return co_await WidenImage(Source(), *std::move(dated), std::move(goal.scope));
 }
 
 txn::AsyncOr<DatedImage> ImageCache::MoveTo(Timestamp ts) {
@@ -301,8 +355,10 @@ void ImageCache::WatchFiles() {
     const bool is_trusted = loaded_from_ == origin_.Name() && !origin_.has_damaged_nodes();
     if (is_trusted) file_.Follow(*newest_, origin_.StoreAndHistory());
   } else if (!has_tried_file_ && !loading_ && IsEnabled() && file_.readable()) {
-    const auto bytes = static_cast<int64_t>(disk_.saved_bytes());
-    BeginLoad(Goal::kSaved, Duration::Microseconds(bytes / kSavedBytesPerMicrosecond));
+    // The nodes suffice to keep the file up to date. The other parts are read at their first use.
+    const bool is_small = disk_.saved_bytes() <= kWholeLoadElements() * kSavedBytesPerElement;
+    BeginLoad({is_small ? graph::ReadScope::All() : graph::ReadScope(), /*only_saved=*/true},
+              TimeToReadFile());
   }
 }
 
@@ -310,6 +366,7 @@ void ImageCache::WatchFiles() {
 void ImageCache::Tick() {
   if (!GRAPHDB_MUTANT("rule-D2.empties-caches") && origin_.WatchDamage()) Drop(kOtherOrigin);
   WatchFiles();
+  file_.Tick();
   if ((newest_ || behind_) && !loading_ && Now() - used_at_ > kUnusedMax) {
     Log(env::LogLevel::kInfo, "the read cache is emptied: no statement has used it recently");
     Free(&newest_);
@@ -357,8 +414,7 @@ void ImageCache::Log(env::LogLevel level, const std::string& text) const {
 }
 
 image::Footprint ImageCache::FootprintOfImage() const {
-  const std::optional<DatedImage>& kept = newest_.has_value() ? newest_ : behind_;
-  return kept.has_value() ? kept->image->footprint() : image::Footprint();
+  return Held() == nullptr ? image::Footprint() : Held()->footprint();
 }
 
 void ImageCache::AddStats(WorkStats* stats) const {

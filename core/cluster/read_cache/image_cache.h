@@ -5,6 +5,9 @@
 //   1. No result depends on it. Without an image, a statement reads the shards.
 //   2. It loads only after statements have read a good part of the graph, and keeps the image up to
 //      date only while that costs less than another load.
+//   3. Of a large graph, it first loads only the properties and the types that one statement names.
+//      The shards are read at most once more for the other properties, and once for the other
+//      types.
 //
 // Deterministic thread only.
 #pragma once
@@ -38,7 +41,7 @@ class ImageCache {
 
   struct Need {
     uint64_t reads = 0;  // of elements
-    bool relationships = false;
+    graph::ReadScope scope = {};
   };
   // What a statement has met, for PROFILE and the metrics.
   struct Experience {
@@ -79,8 +82,10 @@ class ImageCache {
   void AddStats(WorkStats* stats) const;
 
  private:
-  // kSaved only reads the file and the journals.
-  enum class Goal : uint8_t { kSaved, kNodes, kAll };
+  struct Goal {
+    graph::ReadScope scope = {};
+    bool only_saved = false;  // it reads only the file and the journals
+  };
   struct Loading {
     Instant expected_end;
     std::vector<Completion<bool>> waiting;
@@ -88,15 +93,22 @@ class ImageCache {
 
   ImageSource Source() const { return {context_, transactions_.client()}; }
   bool IsEnabled() const;
-  bool Serves(Need need) const;
-  uint64_t ElementsFor(Need need) const;
+  bool Serves(const Need& need) const;
+  uint64_t ElementsFor(const graph::ReadScope& scope) const;
+  const image::GraphImage* Held() const;  // in use, or behind; may be null
+  // What a load for `wanted` is to achieve.
+  graph::ReadScope ScopeToLoad(graph::ReadScope wanted) const;
+  Duration TimeToReadFile() const;
   void WatchFiles();
   // Starts a load if statements have read enough for one. Returns whether this one should wait.
-  bool LoadFor(Need need, Instant until);
+  bool LoadFor(const Need& need, Instant until);
   void BeginLoad(Goal goal, Duration expected);
   Task<absl::Status> Load(Goal goal);
-  txn::AsyncOr<DatedImage> ImageAt(Timestamp ts, Goal goal);
-  void NoteFailedLoad(const absl::Status& status, Goal goal, Duration took);
+  // Unset if the file has nothing to add.
+  Task<std::optional<DatedImage>> ReadFile(graph::ReadScope scope);
+  // `saved` is an image from the file that has more than the newest one.
+  txn::AsyncOr<DatedImage> ImageAt(Timestamp ts, Goal goal, std::optional<DatedImage> saved);
+  void NoteFailedLoad(const absl::Status& status, const Goal& goal, Duration took);
   // Also keeps the result if it is newer, and sets an image aside that can no longer be moved.
   txn::AsyncOr<DatedImage> MoveTo(Timestamp ts);
   Task<bool> Refresh();

@@ -57,7 +57,15 @@ std::string ImageChoice::Remark() const {
                       "without the read cache: ", experience_.lack);
 }
 
+// The plan for an image may read the properties of relationships where the other one does not.
 Task<bool> ImageChoice::Take(uint64_t reads) {
+  const bool needed_values = needs_values_;
+  const bool taken = co_await TakeForScope(reads);
+  if (taken || needed_values == needs_values_ || for_shards_.explain()) co_return taken;
+  co_return co_await TakeForScope(reads);
+}
+
+Task<bool> ImageChoice::TakeForScope(uint64_t reads) {
   std::optional<Pages> own_writes;
   if (transaction_.has_writes() && !GRAPHDB_MUTANT("rule-R3.own-writes")) {
     const uint64_t most = kOwnWritesMin() + reads / kReadsPerOwnWrite;
@@ -66,7 +74,8 @@ Task<bool> ImageChoice::Take(uint64_t reads) {
   }
   // EXPLAIN reads nothing, so it needs only the statistics.
   image::ImageRef image;
-  const ImageCache::Need need{reads, for_shards_.matches_relationships()};
+  ImageCache::Need need{reads, for_shards_.scope()};
+  if (needs_values_) need.scope.relationship_properties = true;
   if (for_shards_.explain()) {
     image = co_await cache_.Newest();
   } else {
@@ -82,6 +91,8 @@ Task<bool> ImageChoice::Take(uint64_t reads) {
   absl::StatusOr<std::shared_ptr<const cypher::Plan>> plan = plan_for_image_(*image);
   if (!plan.ok() || ((*plan)->Exceeds(*image) && !GRAPHDB_MUTANT("rule-R3.relationship-values"))) {
     GRAPHDB_COVER("statement.exceeds_image");
+    needs_values_ = plan.ok() && (*plan)->scope().relationship_properties &&
+                    !image->scope.relationship_properties;
     co_return Refuse("it lacks the properties of relationships");
   }
   if (!may_scan_ && (*plan)->scans_image()) co_return Refuse("a scan of it could not be validated");

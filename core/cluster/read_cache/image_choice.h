@@ -51,6 +51,7 @@ class ImageChoice {
 
  private:
   Task<bool> Take(uint64_t reads);
+  Task<bool> TakeForScope(uint64_t reads);
   // Returns false.
   bool Refuse(std::string why);
 
@@ -60,6 +61,7 @@ class ImageChoice {
   const txn::GraphTransaction& transaction_;
   const ImageCache::TimeLimit limit_;
   const bool may_scan_;
+  bool needs_values_ = false;  // of relationships, although the plan for the shards does not
   uint64_t reads_ = 0;
   uint64_t generation_at_last_try_ = 0;
   uint64_t reads_at_last_try_ = 0;

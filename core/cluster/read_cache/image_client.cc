@@ -28,7 +28,7 @@ Task<OpenedImage> OpenIn(ImageCache& cache, Timestamp ts, ImageCache::Need need,
 Task<image::ImageRef> ImageClient::Open(Timestamp ts, ImageCache::Need need,
                                         ImageCache::TimeLimit limit,
                                         ImageCache::Experience* experience) {
-  const auto open = [ts, need, limit, before = *experience](ImageCache& cache) {
+  const auto open = [ts, need = std::move(need), limit, before = *experience](ImageCache& cache) {
     return OpenIn(cache, ts, need, limit, before);
   };
   OpenedImage opened = co_await cache_.Call("image.open", open);

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
-#include "core/base/mutant.h"
 #include "core/env/workers.h"
 #include "core/storage/image/image_codec.h"
 
@@ -18,7 +17,8 @@ constexpr Duration kAppendPeriod = Duration::Seconds(1);
 // The image is written again when its changes amount to this fraction of it.
 constexpr uint64_t kChangesDivisor = 32;
 constexpr uint64_t kChangedBytesAllowed = 64u << 10;
-constexpr uint64_t kBytesPerSavedChanges = 64;  // what even an empty record counts as
+constexpr Duration kReaderKept = Duration::Seconds(60);
+constexpr Duration kIdlePoll = Duration::Milliseconds(2);
 
 // Calls `step` on workers until it returns true or an error, within the budget for background work.
 template <typename Step>
@@ -40,43 +40,6 @@ std::string TitleOfFile(const control::Context& context, const std::string& orig
                       context.options.tuning.image_block_bits, " ", origin);
 }
 
-// Reads a file, one record at a time.
-struct FileDecoder {
-  absl::StatusOr<bool> operator()() {
-    const absl::StatusOr<std::string> record = records.Read();
-    if (blocks.done()) return record.ok() ? AddChanges(*record) : true;
-    GRAPHDB_RETURN_IF_ERROR(record.status());
-    GRAPHDB_RETURN_IF_ERROR(date.lineages.empty() ? AddHead(*record) : blocks.Add(*record));
-    return false;
-  }
-  absl::Status AddHead(absl::string_view record) {
-    image::Archive in(record);
-    std::string found;
-    in(found, date.ts, date.lineages);
-    if (in.ok() && found == title) return absl::OkStatus();
-    return absl::FailedPreconditionError("it belongs to another store, history or release");
-  }
-  absl::StatusOr<bool> AddChanges(absl::string_view record) {
-    image::Archive in(record);
-    v1::ImagePage page;
-    in(date.ts, *page.mutable_nodes(), *page.mutable_relationships());
-    if (!in.ok()) return absl::DataLossError("a record of changes is malformed");
-    changed_bytes += kBytesPerSavedChanges + record.size();
-    if (page.ByteSizeLong() > 0 && !GRAPHDB_MUTANT("rule-R4.applies-saved-changes")) {
-      GRAPHDB_COVER("image.saved_changes_read");
-      changes.push_back(std::move(page));
-    }
-    return false;
-  }
-
-  std::string title;
-  SavedRecords records;
-  image::ImageDecoder blocks;
-  ImageDate date = {};
-  Pages changes = {};
-  uint64_t changed_bytes = 0;
-};
-
 }  // namespace
 
 bool ImageFile::readable() const {
@@ -84,41 +47,66 @@ bool ImageFile::readable() const {
   return files != nullptr && !busy_ && files->saved_bytes() > 0;
 }
 
-txn::AsyncOr<DatedImage> ImageFile::Read(std::string origin) {
+bool ImageFile::Adds(const graph::ReadScope& held, const graph::ReadScope& wanted) const {
+  return content_.has_value() && !discarded_ && !held.Covers(wanted.Within(content_->scope));
+}
+
+Task<void> ImageFile::AwaitIdle() const {
+  while (busy_) co_await context_.router.Sleep(kIdlePoll);
+}
+
+txn::AsyncOr<DatedImage> ImageFile::Read(std::string origin, graph::ReadScope wanted) {
   busy_ = true;
-  absl::StatusOr<DatedImage> read = co_await Decode(std::move(origin));
+  absl::StatusOr<DatedImage> read = co_await Decode(std::move(origin), std::move(wanted));
+  read_at_ = context_.env.clock.Monotonic();
   if (read.ok() && discarded_) read = absl::FailedPreconditionError("it has been discarded");
   if (!read.ok()) discarded_ = true;
   EndOperation();
   co_return read;
 }
 
-txn::AsyncOr<DatedImage> ImageFile::Decode(std::string origin) {
-  const auto bits = static_cast<int>(context_.options.tuning.image_block_bits);
-  FileDecoder decoder{TitleOfFile(context_, origin), SavedRecords(context_.env.cache_files),
-                      image::ImageDecoder(bits, SpaceForImages(context_))};
-  const auto step = [&decoder] {
-    absl::StatusOr<bool> done = decoder();
-    if (!done.ok()) decoder.blocks.Take();  // frees it on the worker
-    return done;
-  };
+txn::AsyncOr<DatedImage> ImageFile::Decode(std::string origin, graph::ReadScope wanted) {
+  if (reader_ == nullptr) {
+    const auto bits = static_cast<int>(context_.options.tuning.image_block_bits);
+    reader_ =
+        std::make_shared<SavedImageReader>(context_.env.cache_files, TitleOfFile(context_, origin),
+                                           image::ImageDecoder(bits, SpaceForImages(context_)));
+  } else {
+    GRAPHDB_COVER("image.parts_reused");
+  }
+  reader_->Begin(std::move(wanted));
+  const auto step = [reader = reader_] { return reader->Step(); };
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.restore", step));
-  DatedImage dated{decoder.date, nullptr};
-  auto apply = ApplyChanges(context_, decoder.blocks.Take(), std::move(decoder.changes));
+  SavedContent content = reader_->content();
+  DatedImage dated{content.date, nullptr};
+  auto apply = ApplyChanges(context_, reader_->image(), reader_->TakeChanges());
   GRAPHDB_CO_ASSIGN_OR_RETURN(dated.image, co_await apply);
-  content_ = {decoder.date, dated.image->has_relationships, decoder.changed_bytes, decoder.records};
+  content_ = std::move(content);
+  if (dated.image->scope.Covers(content_->scope)) CloseReader();
   co_return dated;
+}
+
+void ImageFile::Tick() {
+  if (!busy_ && context_.env.clock.Monotonic() - read_at_ > kReaderKept) CloseReader();
+}
+
+// It may be the last owner of many blocks.
+void ImageFile::CloseReader() {
+  if (reader_ == nullptr) return;
+  (void)env::OnWorker(
+      context_.env.workers, env::Workers::Lane::kBackground, "image.free",
+      [freed = std::move(reader_)]() mutable { return std::exchange(freed, nullptr) != nullptr; });
 }
 
 void ImageFile::Follow(const DatedImage& newest, const std::string& origin) {
   const Instant begun = context_.env.clock.Monotonic();
   if (context_.env.cache_files == nullptr || busy_ || begun < next_append_) return;
   const image::Footprint size = newest.image->footprint();
-  const uint64_t changed_bytes_max =
-      std::max(kChangedBytesAllowed,
-               std::min(ChangedBytesMax(context_), (size.heap + size.mapped) / kChangesDivisor));
-  const bool has_grown =
-      content_.has_value() && content_->has_relationships != newest.image->has_relationships;
+  const uint64_t image_bytes =
+      std::max<uint64_t>(size.heap + size.mapped, context_.env.cache_files->saved_bytes());
+  const uint64_t changed_bytes_max = std::max(
+      kChangedBytesAllowed, std::min(ChangedBytesMax(context_), image_bytes / kChangesDivisor));
+  const bool has_grown = content_.has_value() && !content_->scope.Covers(newest.image->scope);
   if (content_.has_value() && !has_grown && content_->changed_bytes <= changed_bytes_max) {
     if (newest.ts <= content_->date.ts) return;
     busy_ = true;
@@ -145,25 +133,17 @@ void ImageFile::Follow(const DatedImage& newest, const std::string& origin) {
 Task<absl::Status> ImageFile::Write(DatedImage newest, std::string origin) {
   content_.reset();
   const auto kept = transactions_.KeepJournals(newest.ts);  // for the first AppendChanges
-  Content content{newest, newest.image->has_relationships, 0,
-                  SavedRecords(context_.env.cache_files)};
-  std::string title = TitleOfFile(context_, origin);
-  std::optional<image::ImageEncoder> encoder;
+  CloseReader();
+  std::optional<SavedContent> content;
+  std::optional<SavedImageWriter> writer;
   const auto step = [&]() -> absl::StatusOr<bool> {
-    absl::StatusOr<std::string> record = std::string();
-    if (encoder.has_value()) {
-      record = encoder->Next();
-    } else {
-      image::Archive out(&*record);
-      out(title, newest.ts, newest.lineages);
-      encoder.emplace(*newest.image);
-    }
-    const absl::Status status = record.ok() ? content.records.Write(*record) : record.status();
-    if (status.ok() && !encoder->done()) return false;
-    encoder.reset();  // these two may be the last owners of the blocks
+    if (!writer) writer.emplace(context_.env.cache_files, TitleOfFile(context_, origin), newest);
+    absl::StatusOr<bool> done = writer->Step();
+    if (!done.value_or(true)) return done;
+    content = writer->content();
+    writer.reset();  // these two may be the last owners of the blocks
     newest.image.reset();
-    GRAPHDB_RETURN_IF_ERROR(status);
-    return true;
+    return done;
   };
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.save", step));
   GRAPHDB_COVER("image.saved");
@@ -171,24 +151,13 @@ Task<absl::Status> ImageFile::Write(DatedImage newest, std::string origin) {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ImageFile::AppendChanges(Content content, Timestamp ts) {
+Task<absl::Status> ImageFile::AppendChanges(SavedContent content, Timestamp ts) {
   const ImageSource source{context_, transactions_.client()};
   const absl::StatusOr<Pages> pages = co_await ReadJournals(source, content.date, ts);
   if (!absl::IsUnavailable(pages.status())) content_.reset();
   GRAPHDB_CO_RETURN_IF_ERROR(pages.status());
   const auto step = [&]() -> absl::StatusOr<bool> {
-    std::string nodes;
-    std::string relationships;
-    for (const v1::ImagePage& page : *pages) {
-      nodes += page.nodes();
-      if (content.has_relationships) relationships += page.relationships();
-    }
-    std::string record;
-    image::Archive out(&record);
-    out(ts, nodes, relationships);
-    content.date.ts = ts;
-    content.changed_bytes += kBytesPerSavedChanges + record.size();
-    GRAPHDB_RETURN_IF_ERROR(content.records.Write(record));
+    GRAPHDB_RETURN_IF_ERROR(content.AddChanges(ts, *pages));
     return true;
   };
   GRAPHDB_CO_RETURN_IF_ERROR(co_await RepeatOnWorker(context_, "image.save", step));
@@ -206,6 +175,7 @@ void ImageFile::EndOperation() {
   busy_ = discarded_;
   if (!discarded_) return;
   content_.reset();
+  CloseReader();
   Spawn(Remove(), [this] { busy_ = discarded_ = false; });
 }
 

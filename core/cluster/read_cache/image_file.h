@@ -8,11 +8,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "core/cluster/read_cache/image_reader.h"
-#include "core/cluster/read_cache/saved_records.h"
+#include "core/cluster/read_cache/saved_image.h"
 #include "core/txn/client/transaction_manager.h"
 
 namespace graphdb::cluster::read_cache {
@@ -24,29 +25,32 @@ class ImageFile {
       : context_(context), transactions_(transactions) {}
 
   bool readable() const;
-  // Requires readable(). A file that cannot be used is discarded.
-  txn::AsyncOr<DatedImage> Read(std::string origin);
+  // Whether it is known to have something of `wanted` that is not in `held`.
+  bool Adds(const graph::ReadScope& held, const graph::ReadScope& wanted) const;
+  Task<void> AwaitIdle() const;
+  // Requires readable(). Reads only what `wanted` needs. A file that cannot be used is discarded.
+  txn::AsyncOr<DatedImage> Read(std::string origin, graph::ReadScope wanted);
+  // Called periodically.
+  void Tick();
   // Begins to bring the file up to `newest`, unless that has to wait.
   void Follow(const DatedImage& newest, const std::string& origin);
   void Discard();
 
  private:
-  struct Content {
-    ImageDate date;
-    bool has_relationships = false;
-    uint64_t changed_bytes = 0;  // of the records behind the image
-    SavedRecords records;        // at the end of the file
-  };
-
-  txn::AsyncOr<DatedImage> Decode(std::string origin);
+  txn::AsyncOr<DatedImage> Decode(std::string origin, graph::ReadScope wanted);
+  void CloseReader();
   Task<absl::Status> Write(DatedImage newest, std::string origin);
-  Task<absl::Status> AppendChanges(Content content, Timestamp ts);
+  Task<absl::Status> AppendChanges(SavedContent content, Timestamp ts);
   void EndOperation();
   Task<void> Remove();
 
   const control::Context& context_;
   txn::TransactionManager& transactions_;
-  std::optional<Content> content_;  // unset: it is unknown, or has to be replaced
+  std::optional<SavedContent> content_;  // unset: it is unknown, or has to be replaced
+  // For a while after a read, because its parts need not be read again. Those are mostly shared
+  // with the image in use.
+  std::shared_ptr<SavedImageReader> reader_;
+  Instant read_at_;
   bool busy_ = false;
   bool discarded_ = false;  // and not removed yet
   Instant next_write_;

@@ -89,18 +89,21 @@ Task<absl::Status> ScanPart(ImageSource source, v1::ImageRead::Part part, Timest
   co_return absl::OkStatus();
 }
 
-// Adds the elements of `parts` to the image, as of dated.ts.
-txn::AsyncOr<DatedImage> ScanParts(ImageSource source, DatedImage dated,
-                                   std::vector<v1::ImageRead::Part> parts, Timestamp since) {
-  image::ImageSpace space = SpaceForImages(source.context);
-  const bool loads = since == Timestamp();
+Editor EditorForScan(const control::Context& context, image::ImageRef base, bool loads) {
+  image::ImageSpace space = SpaceForImages(context);
   if (loads && space.files == nullptr) space.memory_bytes -= space.memory_bytes / kSpareDivisor;
-  Editor editor =
-      std::make_shared<image::ImageEditor>(std::move(dated.image), space, /*may_repeat=*/false);
+  return std::make_shared<image::ImageEditor>(std::move(base), space, /*may_repeat=*/false);
+}
+
+// Gives `editor` the elements as of dated.ts, and returns `dated` with its image.
+txn::AsyncOr<DatedImage> ScanParts(ImageSource source, DatedImage dated, Editor editor,
+                                   image::ImageEditor::Needed parts, Timestamp since) {
   absl::Status status;
-  for (const v1::ImageRead::Part part : parts) {
-    if (loads && part == v1::ImageRead::RELATIONSHIPS) editor->BeginRelationships();
-    if (status.ok()) status = co_await ScanPart(source, part, since, editor.get(), &dated);
+  if (parts.nodes) {
+    status = co_await ScanPart(source, v1::ImageRead::NODES, since, editor.get(), &dated);
+  }
+  if (parts.relationships && status.ok()) {
+    status = co_await ScanPart(source, v1::ImageRead::RELATIONSHIPS, since, editor.get(), &dated);
   }
   txn::AsyncOr<image::ImageRef> finish =
       Finish(source.context, env::Workers::Lane::kBackground, std::move(editor), {}, status);
@@ -110,10 +113,10 @@ txn::AsyncOr<DatedImage> ScanParts(ImageSource source, DatedImage dated,
 
 txn::AsyncOr<DatedImage> ScanChanges(ImageSource source, DatedImage base, Timestamp ts) {
   GRAPHDB_COVER("image.changes_scanned");
-  std::vector<v1::ImageRead::Part> parts = {v1::ImageRead::NODES};
-  if (base.image->has_relationships) parts.push_back(v1::ImageRead::RELATIONSHIPS);
+  const image::ImageEditor::Needed parts{true, base.image->scope.has_relationships()};
   const Timestamp since = std::exchange(base.ts, ts);
-  return ScanParts(source, std::move(base), std::move(parts), since);
+  Editor editor = EditorForScan(source.context, std::move(base.image), /*loads=*/false);
+  return ScanParts(source, std::move(base), std::move(editor), parts, since);
 }
 
 struct ElementCounts {
@@ -121,11 +124,18 @@ struct ElementCounts {
   uint64_t relationships = 0;
 };
 
-txn::AsyncOr<ElementCounts> CountOnShards(txn::ShardClient& shards, Timestamp ts) {
+// Counts only the relationships of `types`.
+txn::AsyncOr<ElementCounts> CountOnShards(txn::ShardClient& shards, Timestamp ts,
+                                          graph::NameSet types) {
   v1::ShardRequest request;
   request.mutable_read()->set_read_ts(ts.value());
   request.mutable_read()->add_counts();
-  request.mutable_read()->add_counts()->set_relationships(true);
+  if (types.all) types.names = {""};
+  for (const std::string& type : types.names) {
+    v1::CountElements* const count = request.mutable_read()->add_counts();
+    count->set_relationships(true);
+    count->set_name(type);
+  }
   txn::ShardRequests requests;
   for (const shard::ShardEntry& entry : shards.map().shards())
     requests.emplace_back(entry.shard, request);
@@ -133,9 +143,12 @@ txn::AsyncOr<ElementCounts> CountOnShards(txn::ShardClient& shards, Timestamp ts
   ElementCounts counts;
   for (const absl::StatusOr<v1::ShardResponse>& answer : answers) {
     GRAPHDB_CO_RETURN_IF_ERROR(txn::ReadStatus(answer));
-    if (answer->read().counts_size() != 2) co_return absl::OutOfRangeError("a shard has no counts");
-    counts.nodes += answer->read().counts(0);
-    counts.relationships += answer->read().counts(1);
+    const auto& found = answer->read().counts();
+    if (found.size() != request.read().counts_size()) {
+      co_return absl::OutOfRangeError("a shard has no counts");
+    }
+    counts.nodes += found[0];
+    for (int i = 1; i < found.size(); ++i) counts.relationships += found[i];
   }
   co_return counts;
 }
@@ -150,14 +163,19 @@ uint64_t ChangedBytesMax(const control::Context& context) {
   return context.options.read_cache_bytes / kSpareDivisor;
 }
 
-txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts) {
+txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts, graph::NameSet keys) {
   auto empty = std::make_shared<image::GraphImage>(source.context.options.tuning.image_block_bits);
-  empty->has_relationships = false;
-  return ScanParts(source, {{ts, {}}, std::move(empty)}, {v1::ImageRead::NODES}, Timestamp());
+  empty->scope = {std::move(keys)};
+  return ScanParts(source, {{ts, {}}, nullptr},
+                   EditorForScan(source.context, std::move(empty), /*loads=*/true), {.nodes = true},
+                   Timestamp());
 }
 
-txn::AsyncOr<DatedImage> LoadRelationships(ImageSource source, DatedImage base) {
-  return ScanParts(source, std::move(base), {v1::ImageRead::RELATIONSHIPS}, Timestamp());
+txn::AsyncOr<DatedImage> WidenImage(ImageSource source, DatedImage base, graph::ReadScope more) {
+  Editor editor = EditorForScan(source.context, std::move(base.image), /*loads=*/true);
+  const image::ImageEditor::Needed parts = editor->Widen(more);
+  if (parts.nodes) GRAPHDB_COVER("image.columns_added");
+  return ScanParts(source, std::move(base), std::move(editor), parts, Timestamp());
 }
 
 txn::AsyncOr<Pages> ReadJournals(ImageSource source, ImageDate base, Timestamp ts) {
@@ -204,15 +222,14 @@ txn::AsyncOr<DatedImage> MoveImage(ImageSource source, DatedImage base, Timestam
 txn::AsyncOr<DatedImage> CatchUp(ImageSource source, DatedImage base, Timestamp ts, bool may_scan) {
   if (ts <= base.ts) co_return absl::FailedPreconditionError("it is newer than the database");
   GRAPHDB_CO_ASSIGN_OR_RETURN(const ElementCounts counts,
-                              co_await CountOnShards(source.shards, ts));
+                              co_await CountOnShards(source.shards, ts, base.image->scope.types));
   absl::StatusOr<DatedImage> moved = co_await MoveImage(source, base, ts);
   if (absl::IsOutOfRange(moved.status()) && may_scan && source.shards.features().large_queries) {
     moved = co_await ScanChanges(source, std::move(base), ts);
   }
   if (!moved.ok() || GRAPHDB_MUTANT("rule-R4.compares-counts")) co_return moved;
   const image::GraphImage& image = *moved->image;
-  if (image.nodes.live() != counts.nodes ||
-      (image.has_relationships && image.relationships.live() != counts.relationships)) {
+  if (image.nodes.live() != counts.nodes || image.relationships.live() != counts.relationships) {
     co_return absl::FailedPreconditionError("it has missed changes");
   }
   co_return moved;

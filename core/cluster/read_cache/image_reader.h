@@ -30,9 +30,10 @@ image::ImageSpace SpaceForImages(const control::Context& context);
 // Of the pages of changes that are held in memory together.
 uint64_t ChangedBytesMax(const control::Context& context);
 
-// The image has no relationships yet.
-txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts);
-txn::AsyncOr<DatedImage> LoadRelationships(ImageSource source, DatedImage base);
+// The image has the properties `keys`, and no relationships yet.
+txn::AsyncOr<DatedImage> LoadNodes(ImageSource source, Timestamp ts, graph::NameSet keys);
+// Adds `more` to the scope of the image.
+txn::AsyncOr<DatedImage> WidenImage(ImageSource source, DatedImage base, graph::ReadScope more);
 
 // These read the journals. `ts` may be before or after that of `base`. kOutOfRange if the changes
 // are too many or too old for that.

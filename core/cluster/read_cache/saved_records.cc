@@ -1,6 +1,7 @@
 #include "core/cluster/read_cache/saved_records.h"
 
 #include <optional>
+#include <utility>
 
 #include "core/base/coding.h"
 #include "core/base/crc32c.h"
@@ -12,16 +13,19 @@ namespace {
 
 // Before compression. A shorter frame ends its record.
 constexpr size_t kSavedFrameBytes = 1u << 20;
-constexpr size_t kSavedHeadBytes = 8;  // the compressed size, and the checksum
+constexpr size_t kSavedHeadBytes = 8;             // the compressed size, and the checksum
+constexpr uint32_t kMarkBit = uint32_t{1} << 31;  // in the size
+
+absl::Status DamagedFile() { return absl::DataLossError("it is incomplete or damaged"); }
 
 }  // namespace
 
-absl::Status SavedRecords::Write(absl::string_view record) {
+absl::Status SavedRecords::Write(absl::string_view record, bool marked) {
   for (size_t at = 0; at <= record.size(); at += kSavedFrameBytes) {
-    const std::string body = CompressPiece(record.substr(at, kSavedFrameBytes));
+    const std::string body = CompressPieceQuickly(record.substr(at, kSavedFrameBytes));
     checksum_ = Crc32c(body, checksum_);
     std::string frame;
-    PutFixed32(&frame, static_cast<uint32_t>(body.size()));
+    PutFixed32(&frame, static_cast<uint32_t>(body.size()) | (marked ? kMarkBit : 0));
     PutFixed32(&frame, checksum_);
     frame += body;
     GRAPHDB_RETURN_IF_ERROR(files_->Save(offset_, frame));
@@ -30,21 +34,42 @@ absl::Status SavedRecords::Write(absl::string_view record) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<SavedRecords::Head> SavedRecords::ReadHead() const {
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string bytes, files_->ReadSaved(offset_, kSavedHeadBytes));
+  ByteReader in(bytes);
+  Head head;
+  if (!in.Fixed32(&head.size) || !in.Fixed32(&head.checksum)) return DamagedFile();
+  head.marked = (head.size & kMarkBit) != 0;
+  head.size &= ~kMarkBit;
+  if (head.size == 0 || head.size > 2 * kSavedFrameBytes) return DamagedFile();
+  return head;
+}
+
+absl::Status SavedRecords::SkipToMark() {
+  for (;;) {  // each round passes a frame
+    GRAPHDB_ASSIGN_OR_RETURN(const Head head, ReadHead());
+    if (head.marked) return absl::OkStatus();
+    offset_ += kSavedHeadBytes + head.size;
+    checksum_ = head.checksum;
+  }
+}
+
 absl::StatusOr<bool> SavedRecords::ReadFrame(std::string* record) {
-  const auto damaged = [] { return absl::DataLossError("it is incomplete or damaged"); };
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string head, files_->ReadSaved(offset_, kSavedHeadBytes));
-  ByteReader in(head);
-  uint32_t size = 0;
-  uint32_t expected = 0;
-  if (!in.Fixed32(&size) || !in.Fixed32(&expected) || size > 2 * kSavedFrameBytes) return damaged();
-  GRAPHDB_ASSIGN_OR_RETURN(const std::string body, files_->ReadSaved(offset_ + head.size(), size));
+  GRAPHDB_ASSIGN_OR_RETURN(const Head head, ReadHead());
+  GRAPHDB_ASSIGN_OR_RETURN(const std::string body,
+                           files_->ReadSaved(offset_ + kSavedHeadBytes, head.size));
   checksum_ = Crc32c(body, checksum_);
-  if (body.size() != size || checksum_ != expected) return damaged();
-  const std::optional<std::string> bytes = DecompressPiece(body);
-  if (!bytes.has_value()) return damaged();
-  offset_ += head.size() + size;
-  *record += *bytes;
-  return bytes->size() < kSavedFrameBytes;
+  if (body.size() != head.size || checksum_ != head.checksum) return DamagedFile();
+  std::optional<std::string> bytes = DecompressPiece(body);
+  if (!bytes.has_value()) return DamagedFile();
+  offset_ += kSavedHeadBytes + head.size;
+  const bool is_last = bytes->size() < kSavedFrameBytes;
+  if (record->empty()) {
+    *record = *std::move(bytes);
+  } else {
+    *record += *bytes;
+  }
+  return is_last;
 }
 
 absl::StatusOr<std::string> SavedRecords::Read() {

@@ -42,6 +42,7 @@
 #include "core/env/random.h"
 #include "core/env/task.h"
 #include "core/env/time.h"
+#include "core/graph/read_scope.h"
 #include "core/txn/client/graph_transaction.h"
 
 namespace graphdb::env {
@@ -113,7 +114,8 @@ class Plan {
   // An estimate of the nodes that its largest search without an index reads. 0: it has none.
   uint64_t scanned_nodes() const { return scanned_nodes_; }
   bool may_end_early() const { return may_end_early_; }  // a LIMIT may stop each such search
-  bool matches_relationships() const { return matches_relationships_; }
+  // What an image should hold for it. It may read other properties of nodes, from the shards.
+  const graph::ReadScope& scope() const { return scope_; }
   // This plan for an image reads all nodes of a label, which Visits cannot express.
   bool scans_image() const { return scans_image_; }
   // Whether this plan for an image needs more than `image` holds.
@@ -156,8 +158,7 @@ class Plan {
   bool covers_other_plans_ = false;
   bool may_end_early_ = false;
   bool scans_image_ = false;
-  bool matches_relationships_ = false;
-  bool reads_relationship_properties_ = false;
+  graph::ReadScope scope_;
   uint64_t scanned_nodes_ = 0;
 };
 

@@ -52,6 +52,7 @@ absl::StatusOr<Analysis> Analyzer::Run() {
   if (analysis_.is_system || statement_.explain)
     analysis_.is_repeatable = analysis_.reads_repeat = false;
   if (analysis_.has_updates) analysis_.advice.names.clear();  // it may be about to create them
+  analysis_.scope = finder_.scope();
   return std::move(analysis_);
 }
 

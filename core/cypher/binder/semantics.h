@@ -20,6 +20,7 @@
 #include "core/cypher/api/procedures.h"
 #include "core/cypher/parser/ast.h"
 #include "core/cypher/value/limits.h"
+#include "core/graph/read_scope.h"
 
 namespace graphdb::cypher {
 
@@ -38,13 +39,13 @@ struct Analysis {
   bool changes_schema = false;
   bool needs_admin = false;
   bool uses_graph = false;
-  bool matches_relationships = false;
   bool is_repeatable = true;
   bool makes_elements = false;
   bool calls_builtin = false;
   // What it reads does not depend on chance, on the time or on the order of rows, except for the
   // nodes that a final SKIP or LIMIT lets it return.
   bool reads_repeat = true;
+  graph::ReadScope scope;  // as in ScopeFinder
   Advice advice;
 };
 

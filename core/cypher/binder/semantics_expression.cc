@@ -52,6 +52,19 @@ bool IsFloatLiteral(const ExprPtr& expr) {
 
 constexpr StaticType kBooleanOrNull = TypeOf(kBooleanBit | kNullBit);
 
+// Nodes, paths, or lists of those.
+bool HoldsOnlyNodes(StaticType type) {
+  const auto kinds = static_cast<KindMask>(type.mask & ~kNullBit);
+  const auto held = kinds == kListBit ? static_cast<KindMask>(type.element & ~kNullBit) : kinds;
+  return held == kNodeBit || held == kPathBit;
+}
+
+absl::StatusOr<StaticType> NoteIfNodes(const Expr& variable, absl::StatusOr<StaticType> type,
+                                       ScopeFinder* finder) {
+  if (type.ok() && HoldsOnlyNodes(*type)) finder->NoteNodes(variable);
+  return type;
+}
+
 }  // namespace
 
 bool HoldsSubquery(const Expr& expr) {
@@ -126,6 +139,7 @@ Analyzer::TypeOr Analyzer::Check(Expr& expr) {
 
 Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
   AcceptNumbersAsElementIds(expr);
+  finder_.NoteExpression(expr);
   switch (expr.kind) {
     case ExprKind::kLiteral:
       return TypeOf(Bit(expr.literal.kind()));
@@ -135,7 +149,7 @@ Analyzer::TypeOr Analyzer::CheckDispatch(Expr& expr) {
     case ExprKind::kCaseSubject:
       return StaticType();
     case ExprKind::kVariable:
-      return CheckVariable(expr);
+      return NoteIfNodes(expr, CheckVariable(expr), &finder_);
     case ExprKind::kProperty:
       return CheckProperty(expr);
     case ExprKind::kIndex:

@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "core/cypher/api/procedures.h"
 #include "core/cypher/binder/advice.h"
+#include "core/cypher/binder/scope_finder.h"
 #include "core/cypher/binder/semantics.h"
 #include "core/cypher/expression/signature.h"
 #include "core/cypher/parser/ast.h"
@@ -158,6 +159,7 @@ class Analyzer {
   const Limits& limits_;
   const ProcedureRegistry* const procedures_;
   Analysis analysis_;
+  ScopeFinder finder_;
   Advisor advisor_{statement_.text, &analysis_.advice};
   Scope scope_;
   int layout_ = 0;

@@ -37,7 +37,7 @@ absl::Status Analyzer::CheckPath(PathPattern& path, PatternMode mode) {
   const bool alone = path.relationships.empty();
   advisor_.NotePath(path);
   analysis_.uses_graph = true;
-  if (!alone) analysis_.matches_relationships = true;
+  for (const RelationshipPattern& one : path.relationships) finder_.NoteRelationship(one);
   // One of several shortest paths, and a list of matches, depend on the order of the search.
   const bool chooses = path.selector.has_value() && !path.selector->groups;
   if (path.shortest == Shortest::kOne || chooses || mode == PatternMode::kComprehension) {
@@ -181,6 +181,7 @@ absl::Status Analyzer::CheckPatternProperties(Expr* properties, PatternMode mode
     return SyntaxError("InvalidParameterUse", properties->begin,
                        "a parameter can't stand for all properties here, only in CREATE");
   }
+  finder_.NoteProperties(*properties);
   return Check(*properties).status();
 }
 

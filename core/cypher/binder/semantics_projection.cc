@@ -171,6 +171,7 @@ absl::Status Analyzer::CheckItems(ProjectionClause& projection, std::vector<Stat
   aggregates_allowed_ = true;
   for (ReturnItem& item : projection.items) {
     projection.aggregates = projection.aggregates || HasAggregate(*item.expr);
+    if (!projection.is_return || nesting_ > 0) finder_.NotePassed(*item.expr);
     GRAPHDB_ASSIGN_OR_RETURN(const StaticType type, Check(*item.expr));
     types.push_back(type);
   }

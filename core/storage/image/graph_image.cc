@@ -33,6 +33,11 @@ graph::Relationship GraphImage::RelationshipAt(Number number, bool with_properti
   return whole;
 }
 
+bool GraphImage::Lacks(const graph::ReadScope& wanted) const {
+  return !scope.Covers({{}, wanted.types, wanted.relationship_properties}) ||
+         node_properties.HasKeysBeyond(scope.keys, wanted.keys);
+}
+
 Footprint GraphImage::footprint() const {
   std::vector<const BlockTable*> tables;
   relationship_properties.AddTables(&tables);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/graph/element.h"
+#include "core/graph/read_scope.h"
 #include "core/graph/statistics.h"
 #include "core/storage/image/node_table.h"
 #include "core/storage/image/properties.h"
@@ -39,17 +40,21 @@ struct GraphImage {
 
   uint64_t elements() const { return nodes.live() + relationships.live(); }
   uint64_t deleted() const { return nodes.numbered() + relationships.numbered() - elements(); }
+  // Whether a load of `wanted` would add anything.
+  bool Lacks(const graph::ReadScope& wanted) const;
   Footprint footprint() const;
 
   // Unshares the tables that pass the test. Those that statements read at random come last.
   std::vector<BlockTable*> EditTables(TableTest wanted);
   void Transfer(Archive& archive) {
-    archive(has_relationships, nodes, relationships, node_properties, relationship_properties);
+    archive(scope.keys.all, scope.keys.names, scope.types.all, scope.types.names,
+            scope.relationship_properties, nodes, relationships, node_properties,
+            relationship_properties);
   }
 
   int block_bits;
-  bool has_relationships = true;  // otherwise they have not been loaded
-  bool lacked_space = false;      // columns have been dropped for that reason
+  graph::ReadScope scope = graph::ReadScope::All();  // what has been loaded
+  bool lacked_space = false;                         // columns have been dropped for that reason
   NodeTable nodes;
   RelationshipTable relationships;
   Properties node_properties;

@@ -26,9 +26,21 @@ ImageEditor::ImageEditor(ImageRef base, ImageSpace space, bool may_repeat)
       may_repeat_(may_repeat),
       image_(std::make_shared<GraphImage>(*base_)) {}
 
-void ImageEditor::BeginRelationships() {
-  image_->has_relationships = true;
-  image_->statistics = nullptr;
+ImageEditor::Needed ImageEditor::Widen(const graph::ReadScope& more) {
+  const graph::ReadScope held = image_->scope;
+  image_->scope.Add(more);
+  const bool adds_values = more.relationship_properties && !held.relationship_properties;
+  const Needed needed{image_->node_properties.HasKeysBeyond(held.keys, more.keys),
+                      adds_values || !held.types.Covers(more.types)};
+  if (needed.nodes) image_->node_properties.Widen(held.keys, more.keys);
+  if (adds_values) {
+    image_->relationship_properties = Properties(image_->block_bits);
+    image_->relationships.ClearColumns();
+  }
+  if (!adds_values || GRAPHDB_MUTANT("rule-R1.values-of-held-types")) whole_types_ = held.types;
+  if (!image_->scope.relationship_properties) image_->relationship_properties.DropAll();
+  if (needed.nodes || needed.relationships) image_->statistics = nullptr;
+  return needed;
 }
 
 absl::Status ImageEditor::PutNodes(absl::string_view page) {
@@ -61,18 +73,20 @@ absl::Status ImageEditor::Put(const PagedNode& node) {
     }
   }
   const SetNumber cleared = GRAPHDB_MUTANT("rule-R2.clears-old-columns") ? set : before;
-  GRAPHDB_RETURN_IF_ERROR(
-      image_->node_properties.Put(number, nodes.set(cleared).columns, parts.properties, &columns_));
+  GRAPHDB_RETURN_IF_ERROR(image_->node_properties.Put(
+      number, nodes.set(cleared).columns, parts.properties, image_->scope.keys, &columns_));
   nodes.UseColumns(set, columns_);
   return absl::OkStatus();
 }
 
 absl::Status ImageEditor::PutRelationships(absl::string_view page) {
-  if (!image_->has_relationships) return absl::OkStatus();
+  if (!image_->scope.has_relationships()) return absl::OkStatus();
   PagedRelationship relationship;
   for (ByteReader in(page); !in.empty();) {
     const absl::string_view rest = in.rest();
     if (!Read(&in, &relationship)) return MalformedPage();
+    if (!image_->scope.types.Has(relationship.type) || whole_types_.Has(relationship.type))
+      continue;
     const auto key_bytes = static_cast<size_t>(relationship.type.end() - rest.begin());
     if (may_repeat_ && !seen_.Insert(std::string(rest.substr(0, key_bytes)), true)) continue;
     GRAPHDB_RETURN_IF_ERROR(Put(relationship));
@@ -112,7 +126,8 @@ absl::Status ImageEditor::Put(const PagedRelationship& relationship) {
   if (!properties.complete()) return absl::OkStatus();
   GRAPHDB_ASSIGN_OR_RETURN(const absl::string_view encoded,
                            graph::SplitRelationshipProperties(relationship.record));
-  GRAPHDB_RETURN_IF_ERROR(properties.Put(number, before, encoded, &columns_));
+  GRAPHDB_RETURN_IF_ERROR(
+      properties.Put(number, before, encoded, graph::NameSet::All(), &columns_));
   table.UseColumns(type, columns_);
   if (!properties.complete()) properties.DropAll();
   return absl::OkStatus();

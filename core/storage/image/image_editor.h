@@ -41,8 +41,14 @@ class ImageEditor {
   // relationship.
   ImageEditor(ImageRef base, ImageSpace space, bool may_repeat);
 
-  // An image without relationships ignores their pages until this call. All of them must follow.
-  void BeginRelationships();
+  // The editor ignores what lies outside the image's scope. This adds `more` to that scope. The
+  // pages of all nodes, or of all relationships, must follow as of the image's timestamp, as it
+  // returns.
+  struct Needed {
+    bool nodes = false;
+    bool relationships = false;
+  };
+  Needed Widen(const graph::ReadScope& more);
   absl::Status PutNodes(absl::string_view page);
   absl::Status PutRelationships(absl::string_view page);
   // Does a part of the remaining work. Returns true when the image is complete.
@@ -59,6 +65,7 @@ class ImageEditor {
   const ImageSpace space_;
   const bool may_repeat_;
   std::shared_ptr<GraphImage> image_;
+  graph::NameSet whole_types_;  // after Widen: those whose pages would add nothing
   std::vector<Unlinked> unlinked_;
   size_t linked_ = 0;  // sides, of all types
   std::optional<Linker> linker_;

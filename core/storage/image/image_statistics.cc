@@ -31,6 +31,9 @@ void AddType(const GraphImage& image, const RelationshipType& type, graph::Graph
   const NodeTable& nodes = image.nodes;
   std::map<std::pair<SetNumber, SetNumber>, double> connections;
   std::map<SetNumber, std::array<double, 3>> squares;  // by graph::Direction
+  // Neighbors in the image mostly have the same labels, which saves the lookups.
+  std::pair<SetNumber, SetNumber> ends(kDeleted, kDeleted);
+  double* connection = nullptr;
   for (size_t place = 0; place < nodes.blocks().size(); ++place) {
     if (!type.sides[kStart].blocks.Find(place) && !type.sides[kEnd].blocks.Find(place)) continue;
     const NodeBlock& block = nodes.blocks()[place];
@@ -38,7 +41,10 @@ void AddType(const GraphImage& image, const RelationshipType& type, graph::Graph
       const auto node = static_cast<Number>(place << image.block_bits | row);
       const Neighbors list = type.sides[kStart].Of(node);
       for (size_t i = 0; i < list.size; ++i) {
-        ++connections[{block.sets[row], nodes.SetOf(list.nodes[i])}];
+        const std::pair sets(block.sets[row], nodes.SetOf(list.nodes[i]));
+        if (std::exchange(ends, sets) != sets || connection == nullptr)
+          connection = &connections[sets];
+        ++*connection;
       }
       const auto outgoing = static_cast<double>(list.size);
       const auto incoming = static_cast<double>(type.sides[kEnd].Of(node).size);
@@ -107,6 +113,8 @@ void AddValues(const GraphImage& image, graph::GraphStatistics* out) {
   std::vector<std::vector<Number>> samples(nodes.set_count());
   for (size_t place = 0; place < nodes.blocks().size(); ++place) {
     const NodeBlock& block = nodes.blocks()[place];
+    if (block.uniform && !block.sets.empty() && samples[block.sets[0]].size() == kSampleNodes())
+      continue;
     for (size_t row = 0; row < block.sets.size(); ++row) {
       std::vector<Number>& sample = samples[block.sets[row]];
       if (sample.size() == kSampleNodes()) continue;

@@ -48,7 +48,7 @@ void Properties::EditTables(TableTest wanted, std::vector<BlockTable*>* tables) 
 }
 
 absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::string_view encoded,
-                             ColumnNumbers* after) {
+                             const graph::NameSet& wanted, ColumnNumbers* after) {
   after->clear();
   absl::Status stored;
   const auto put = [&](absl::string_view key, absl::string_view value) {
@@ -58,9 +58,11 @@ absl::Status Properties::Put(Number element, const ColumnNumbers& before, absl::
       if (!takes_keys_) return;
       known = Unshare(keys_).emplace(key, static_cast<uint16_t>(columns_.size())).first;
       columns_.push_back(std::make_shared<PropertyColumn>(PropertyColumn{known->first, {}}));
+      if (!wanted.Has(key)) Drop(known->second);
     }
     after->push_back(known->second);
-    if (stored.ok()) stored = Set(known->second, element, ViewOfEncoded(value));
+    if (stored.ok() && !column(known->second).dropped)
+      stored = Set(known->second, element, ViewOfEncoded(value));
   };
   if (!encoded.empty()) GRAPHDB_RETURN_IF_ERROR(graph::ForEachEncodedProperty(encoded, put));
   GRAPHDB_RETURN_IF_ERROR(stored);
@@ -93,6 +95,26 @@ void Properties::Drop(size_t number) {
   complete_ = false;
 }
 
+bool Properties::HasKeysBeyond(const graph::NameSet& held, const graph::NameSet& wider) const {
+  return !held.Covers(wider) && std::ranges::any_of(columns_, [&](const auto& one) {
+    return wider.Has(one->key) && !held.Has(one->key);
+  });
+}
+
+void Properties::Widen(const graph::NameSet& held, const graph::NameSet& wider) {
+  for (auto& one : columns_) {
+    if (!wider.Has(one->key) || held.Has(one->key)) continue;
+    one = std::make_shared<PropertyColumn>(PropertyColumn{one->key, {}});
+  }
+  complete_ = takes_keys_ && std::ranges::none_of(columns_, &PropertyColumn::dropped);
+}
+
+void Properties::DropAllBut(const graph::NameSet& kept) {
+  for (size_t number = 0; number < columns_.size(); ++number) {
+    if (!kept.Has(columns_[number]->key)) Drop(number);
+  }
+}
+
 bool Properties::DropLargest() {
   const auto largest =
       std::max_element(columns_.begin(), columns_.end(),
@@ -103,7 +125,7 @@ bool Properties::DropLargest() {
 }
 
 void Properties::DropAll() {
-  for (size_t number = 0; number < columns_.size(); ++number) Drop(number);
+  DropAllBut({});
   takes_keys_ = complete_ = false;
 }
 

@@ -1,6 +1,7 @@
 // Properties: the property columns of all nodes, or of all relationships, of an image.
 //
-// A column for which there is no space is dropped. Its values are then read from the shards.
+// A column that is not wanted, or for which there is no space, is dropped. Its values are then read
+// from the shards.
 //
 // Value type whose copies share their blocks; thread-safe while it is not changed.
 #pragma once
@@ -14,6 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/graph/read_scope.h"
 #include "core/graph/value.h"
 #include "core/storage/image/blocks.h"
 #include "core/storage/image/value_block.h"
@@ -52,8 +54,14 @@ class Properties {
 
   // Replaces the values of an element, which had none outside `before`. `encoded` is as
   // graph::EncodeProperties writes it, or empty. Returns the columns that it has values in.
+  // A key that is new and not `wanted` gets a dropped column.
   absl::Status Put(Number element, const ColumnNumbers& before, absl::string_view encoded,
-                   ColumnNumbers* after);
+                   const graph::NameSet& wanted, ColumnNumbers* after);
+  // Whether some element has had a key of `wider` that is not in `held`.
+  bool HasKeysBeyond(const graph::NameSet& held, const graph::NameSet& wider) const;
+  // Gives those keys empty columns. Put must follow for every element.
+  void Widen(const graph::NameSet& held, const graph::NameSet& wider);
+  void DropAllBut(const graph::NameSet& kept);
   // Returns false if no column is left.
   bool DropLargest();
   void DropAll();
@@ -61,6 +69,7 @@ class Properties {
   // As in GraphImage.
   void AddTables(std::vector<const BlockTable*>* tables) const;
   void EditTables(TableTest wanted, std::vector<BlockTable*>* tables);
+  BlockTable& EditColumn(size_t number) { return Unshare(columns_[number]).blocks; }
   void Transfer(Archive& archive) { archive(keys_, columns_, complete_, takes_keys_); }
 
  private:

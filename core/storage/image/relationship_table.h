@@ -121,6 +121,9 @@ class RelationshipTable {
   // The node has moved to another label set.
   void NoteSet(Number node, SetNumber set);
   void UseColumns(TypeNumber type, const ColumnNumbers& columns);
+  void ClearColumns() {
+    for (auto& one : types_) Unshare(one).columns.clear();
+  }
 
   // As in GraphImage.
   void AddTables(std::vector<const BlockTable*>* tables) const;
