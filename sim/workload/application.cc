@@ -139,7 +139,11 @@ bool Application::CheckCountsOfMigration() {
     for (const auto& [key, version] : model.At(told.at)) {
       ++(storage::TagOfKey(key) == storage::Tag::kNode ? found.nodes : found.edges);
     }
-    if (found == told) continue;
+    // A proxy that has just started may ask a follower, which reports its own graph.
+    const auto planted = absl::c_count_if(deployment_.planted_nodes(),
+                                          [&told](Timestamp ts) { return ts <= told.at; });
+    const uint64_t excess = std::max(found.nodes, told.nodes) - std::min(found.nodes, told.nodes);
+    if (found.edges == told.edges && std::cmp_less_equal(excess, planted)) continue;
     return deployment_.Fail(
         Mismatch("transactions",
                  absl::StrCat("the size of the graph that a client was told for timestamp ",

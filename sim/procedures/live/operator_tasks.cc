@@ -214,6 +214,7 @@ void DamageFollower(LiveParts& parts, uint32_t kind) {
   parts.deployment.SayFault(
       absl::StrCat("node ", node.id.value(), " is damaged on ", SideName(follower)));
   parts.watch.AllowDamage(key);
+  parts.deployment.planted_nodes().emplace_back(closed + kDamageAhead);
   v1::AdminRequest request;
   request.set_migration_link(forged.SerializeAsString());
   if (!parts.terminals.Require(follower, request) || follower == Side::kSource) return;
