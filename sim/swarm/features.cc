@@ -298,7 +298,7 @@ constexpr Feature kFeatures[] = {
     With(kPlanned, 0,
          Setting("builds", 14, 65, 3'000, kSchemas, "shard.index_part_ingested", &DrawBuilds)),
     OnNodes(3, With(kPlanned, kKeepsPast | kLosesNode | kOldVersion,
-                    Setting("former-keys", 6, 120, 6'000, "keys", "sim_kv.keys_dropped",
+                    Setting("former-keys", 24, 150, 6'000, "keys", "sim_kv.keys_dropped",
                             &DrawFormerKeys))),
     OnNodes(3, With(kPlanned | kOldVersion, kOldVersion,
                     Setting("builds-upgrade", 7, 120, 6'000, kSchemas, "upgrade",
