@@ -43,7 +43,11 @@ v1::ClientResponse Failed(const absl::Status& status) {
 }  // namespace
 
 Admin::Admin(const control::Context& context)
-    : context_(context), driver_(std::make_unique<live::Driver>(context_)) {}
+    : context_(context), driver_(std::make_unique<live::Driver>(context_)) {
+  context_.wake_schema = [this] {
+    if (context_.host.LeaderOf(kMetaGroup) == context_.options.self) AdvanceSchema();
+  };
+}
 
 Admin::~Admin() = default;
 
@@ -66,16 +70,21 @@ void Admin::Run(v1::ClientRequest request, Reply reply, Backlog backlog) {
   });
 }
 
+void Admin::AdvanceSchema() {
+  if (advancing_schema_ || schema::AllOnline(context_.host.Meta().schema()) ||
+      GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
+    return;
+  }
+  advancing_schema_ = true;
+  Spawn(schema::AdvanceAll(context_, key_builds_),
+        [this](const absl::Status&) { advancing_schema_ = false; });
+}
+
 void Admin::TickAsMetaLeader() {
   driver_->EnsureRunning();
   backup_.Tick();
   feed_.Tick();
-  if (!advancing_schema_ && !schema::AllOnline(context_.host.Meta().schema()) &&
-      !GRAPHDB_MUTANT("rule-X6.leader-finishes")) {
-    advancing_schema_ = true;
-    Spawn(schema::AdvanceAll(context_, key_builds_),
-          [this](const absl::Status&) { advancing_schema_ = false; });
-  }
+  AdvanceSchema();
   if (!advancing_keys_ && schema::HasKeyWork(context_.host.Meta()) &&
       !GRAPHDB_MUTANT("rule-X7.leader-builds")) {
     advancing_keys_ = true;

@@ -36,6 +36,7 @@ class Admin {
   void TickAsMetaLeader();
 
  private:
+  void AdvanceSchema();
   Task<control::NodeAnswer> Answer(v1::NodeRequest request);
   // A request that repeats a running one receives the same answer, without a second scan.
   Task<control::NodeAnswer> ScanOrJoin(v1::ReplicaScanRequest request);

@@ -3,6 +3,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -84,6 +85,8 @@ struct Context {
   Router& router;
   ControlHost& host;
   BackgroundBudget& background;
+  // If set, it lets the meta leader attend to the schema before its next tick, if it is this node.
+  mutable std::function<void()> wake_schema = nullptr;
   mutable uint32_t change_streams = 0;  // that this node is serving
 
   std::string NodeName(NodeId node) const;

@@ -166,6 +166,7 @@ Task<absl::StatusOr<v1::Schema>> Advance(const control::Context& context, std::s
   control::ControlReplies replies;
   if (!validates || !GRAPHDB_MUTANT("rule-X5.enforce-before-check")) {
     if (driver.is_statement() && IsLeftToMetaLeader(meta, *index)) {
+      if (context.wake_schema != nullptr) context.wake_schema();
       co_return meta.schema();
     }
     GRAPHDB_CO_ASSIGN_OR_RETURN(replies, co_await Publish(context, meta.schema()));

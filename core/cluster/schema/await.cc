@@ -68,7 +68,7 @@ class IndexWatch {
 
 }  // namespace
 
-Duration LongerPause(Duration pause, Duration most) { return std::min(pause + pause / 4, most); }
+Duration LongerPause(Duration pause, Duration most) { return std::min(pause + pause / 8, most); }
 
 double PercentBuilt(const control::ControlReplies& replies, const std::string& name) {
   double sum = 0;

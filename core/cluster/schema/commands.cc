@@ -36,6 +36,7 @@ constexpr int kRequestsKept = 64;
 constexpr Duration kLateRetry = Duration::Seconds(30);
 constexpr Duration kPauseFirst = Duration::Microseconds(500);
 constexpr Duration kPauseMax = Duration::Milliseconds(200);
+constexpr int kLooksPerPause = 4;
 constexpr Duration kKeysPauseMax = Duration::Milliseconds(25);
 constexpr Duration kKeysAwaitedFor = Duration::Seconds(10);
 
@@ -394,7 +395,12 @@ class Commands final : public cypher::SchemaCommands {
       if (txn::IsMoved(next.status())) co_return Unknown(next.status());
       const bool stepped = next.ok() && next->revision() != schema.revision();
       if (next.ok()) schema = *std::move(next);
-      if (!stepped) co_await context_.router.Sleep(pause);
+      // The replica of this node shows the meta leader's step sooner.
+      const uint64_t known = context_.host.Meta().schema().revision();
+      for (int left = stepped ? 0 : kLooksPerPause;
+           left > 0 && context_.host.Meta().schema().revision() == known; --left) {
+        co_await context_.router.Sleep(pause / kLooksPerPause);
+      }
     }
   }
 
