@@ -59,6 +59,7 @@ STEPS = [
     Step("single-index", 2.2, "source key"),
     Step("single-constraint", 2.8, "source key"),
     Step("single-backup", 2.4, "source key"),
+    Step("single-reports", 3.0, "source"),
     Step("snapshot", 1.6, "source key", "snapshot", clears=_STANDARD),
     Step("verify", 1.6, "snapshot"),
     Step("reference-restore", 4.0, "snapshot"),
@@ -85,7 +86,7 @@ RUNS = {name: steps.split() for name, steps in {
     "standard": f"{_SOURCE_STEPS} snapshot verify reference-restore restore start switch "
                 "check-standard",
     "live": f"{_LIVE_STEPS} check",
-    "single": f"{_SOURCE_STEPS} single-index single-constraint single-backup",
+    "single": f"{_SOURCE_STEPS} single-index single-constraint single-backup single-reports",
     "cluster": f"{_LIVE_STEPS} index constraint backup replace reports check",
 }.items()}
 

@@ -311,26 +311,34 @@ def replace(trial: Trial) -> None:
     trial.result["data_mib"] = disk_bytes(cluster.data_folder(-1), []) / MIB
 
 
-def reports(trial: Trial) -> None:
+def _run_reports(trial: Trial, name: str) -> None:
     """Queries of the whole graph on one node: cold, with its read cache, and after a restart."""
-    cluster = trial.database("cluster")
+    cluster = trial.database(name)
     node = cluster.nodes[0]
     cluster.address = node.client
     expected = expected_reports(trial.graph)
     trial.meter.stop(cluster.service(node))
     (cluster.data_folder(0) / "read-cache").unlink(missing_ok=True)
-    seconds: dict[str, list[float]] = {name: [] for name in expected}
+    seconds: dict[str, list[float]] = {report: [] for report in expected}
     trial.result["report_seconds"] = seconds
     for restart in (False, False, True):
         if restart:
             trial.settle()
             trial.meter.stop(cluster.service(node), signal.SIGKILL)
         cluster.start()
-        for name, (query, rows) in expected.items():
+        for report, (query, rows) in expected.items():
             begin = time.monotonic()
             with trial.timed():
                 expect_equal(query, cluster.rows(query), rows)
-            seconds[name].append(time.monotonic() - begin)
+            seconds[report].append(time.monotonic() - begin)
+
+
+def single_reports(trial: Trial) -> None:
+    _run_reports(trial, "source")
+
+
+def reports(trial: Trial) -> None:
+    _run_reports(trial, "cluster")
 
 
 def check(trial: Trial) -> None:
@@ -340,6 +348,6 @@ def check(trial: Trial) -> None:
 ACTIONS: dict[str, Callable[[Trial], None]] = {
     action.__name__.replace("_", "-"): action for action in (
         generate, load, source_constraint, source_index, single_index, single_constraint,
-        single_backup, snapshot, verify, reference_restore, restore, start, switch, check_standard,
-        backfill, check_live, cutover, finalize, index, constraint, backup, replace, reports,
-        check)}
+        single_backup, single_reports, snapshot, verify, reference_restore, restore, start, switch,
+        check_standard, backfill, check_live, cutover, finalize, index, constraint, backup, replace,
+        reports, check)}
