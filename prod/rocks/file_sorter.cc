@@ -10,12 +10,15 @@
 namespace graphdb::prod {
 namespace {
 
+// Most sorts are small, and the allocator reuses buffers of this size without page faults.
+constexpr size_t kFirstRunBytes = size_t{2} << 20;
+
 class FileSorter final : public env::Sorter {
  public:
   FileSorter(std::string file, size_t memory_bytes) : file_(std::move(file)) {
     // There are two buffers, and the order of short entries takes as much room as they do.
     limits_.run_bytes_max = std::max<size_t>(memory_bytes / 4, 1);
-    limits_.first_run_bytes = std::min(limits_.first_run_bytes, limits_.run_bytes_max);
+    limits_.first_run_bytes = std::min(kFirstRunBytes, limits_.run_bytes_max);
   }
 
   absl::Status Add(absl::string_view key, absl::string_view value) override {
