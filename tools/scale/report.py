@@ -76,7 +76,7 @@ def print_results(results: Results) -> None:
     if joined := results.get("replace"):
         print(f"Peak disk of the joining node: {joined['joining_peak_mib']:,.0f} MiB, for "
               f"{joined['data_mib']:,.0f} MiB of data")
-    reports = results.get("reports") or results.get("single-reports", {})
+    reports = results.get("reports", results.get("single-reports", {}))
     for name, (cold, warm, again) in reports.get("report_seconds", {}).items():
         print(f"The {name}: {cold:.2f} s at first, {warm:.2f} s next, {again:.2f} s after a kill")
     if results:
