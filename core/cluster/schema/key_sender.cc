@@ -124,7 +124,7 @@ Task<absl::Status> KeySender::Finish() {
   GRAPHDB_CO_RETURN_IF_ERROR(co_await AwaitSent());
   loads_.clear();
   GRAPHDB_CO_RETURN_IF_ERROR(co_await Ask());
-  for (uint16_t number = 0; number < loads_.size(); ++number) {
+  for (uint16_t number = 0; std::cmp_less(number, loads_.size()); ++number) {
     if (!loads_[number].ended()) co_return KeysRefused(ShardId(number));
     if (GRAPHDB_MUTANT("rule-X7.waits-for-runs")) continue;
     GRAPHDB_CO_RETURN_IF_ERROR(
