@@ -3,7 +3,7 @@
 //   if (!GRAPHDB_MUTANT("rule-T3.floor")) RaiseFloor(ts);
 //
 // Mutants measure the harness: each removes one sentence of a rule of the
-// design and has to be found (docs/mutants.md). Which function answers is
+// design and has to be found (sim/mutants/README.md). Which function answers is
 // decided at link time: programs of prod link //core/base:mutants_off, where
 // there is nothing to switch on; the simulator links //sim/env:mutants_on.
 #pragma once

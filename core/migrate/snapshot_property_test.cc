@@ -1,5 +1,5 @@
 // The property test of migrations: rapidcheck draws plans, and the simulator runs each on whole
-// machines and checks it (docs/simulator/migration-tests.md).
+// machines and checks it (docs/contributing/migration-tests.md).
 //
 //   tools/dev property --plans 1000 --seed 3                 1000 plans of Types 2 and 3, 250 of
 //   Type 1 tools/dev property --plan "seed=7 restore_crashes=700"   one plan; --trace prints its

@@ -1,5 +1,5 @@
 // The cases of the workload `examples`, and the parser of their files. The format is described in
-// docs/simulator/examples.md.
+// docs/contributing/examples.md.
 //
 // Pure functions; thread-safe.
 #pragma once

@@ -125,7 +125,7 @@ std::string RuleOf(absl::string_view oracle) {
       if (name == oracle.substr(0, oracle.find('.'))) return std::string(rule);
     }
   }
-  return absl::StrCat("the rule of `", oracle, "` in docs/oracles.md holds");
+  return absl::StrCat("the rule of `", oracle, "` in sim/oracles/README.md holds");
 }
 
 }  // namespace graphdb::sim

@@ -107,7 +107,7 @@ absl::StatusOr<std::string> MutantId(absl::string_view name) {
     if (name != mutant.id && name != mutant.other_name) continue;
     if (mutant.kind != KnownMutant::Kind::kLater) return mutant.id;
     return absl::InvalidArgumentError(absl::StrCat("--mutate '", name, "': waits for ", mutant.why,
-                                                   ", not built yet (docs/mutants.md)"));
+                                                   ", not built yet (sim/mutants/README.md)"));
   }
   return absl::InvalidArgumentError(
       absl::StrCat("--mutate '", name, "': expected an ID in sim/mutants/mutants.txt"));

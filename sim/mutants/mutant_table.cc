@@ -18,7 +18,7 @@ namespace {
 
 constexpr char kHead[] = R"(# Results of the mutants
 
-This file shows how quickly the tests find each [mutant](../../docs/mutants.md).
+This file shows how quickly the tests find each [mutant](../../sim/mutants/README.md).
 `tools/dev campaign mutants` generates it; do not edit it by hand.
 
 ## Summary
@@ -29,7 +29,7 @@ constexpr char kResultsHead[] = R"(
 
 | Column | Meaning |
 |---|---|
-| Oracle | The [oracle](../../docs/oracles.md) that reported the first failure |
+| Oracle | The [oracle](../../sim/oracles/README.md) that reported the first failure |
 | Base 1 to 3 | The seeds up to the first failure, and their CPU time without the mutant |
 | Faults, Tape, Operations | The size of the first failing run before and after shrinking |
 | Shrunk in | The time that shrinking took, at most 60 s by default |

@@ -50,7 +50,7 @@ TEST(KnownMutantsTest, EachHasOneNameAndMaybeAnother) {
 
 TEST(KnownMutantsTest, SaysWhatABugOfTheFutureWaitsFor) {
   EXPECT_EQ(MutantId("bug-R7").status().message(),
-            "--mutate 'bug-R7': waits for lease reads, not built yet (docs/mutants.md)");
+            "--mutate 'bug-R7': waits for lease reads, not built yet (sim/mutants/README.md)");
   const std::string table = MutantTable().Markdown(KnownMutants());
   EXPECT_THAT(table, testing::HasSubstr("| `bug-R7` |  | 2 | later |"));
   EXPECT_THAT(table, testing::HasSubstr("- `bug-R7`: It needs lease reads.\n"));

@@ -1,4 +1,4 @@
-// The options of a run with a migration (docs/simulator/migration-tests.md).
+// The options of a run with a migration (docs/contributing/migration-tests.md).
 //
 // Deterministic thread only.
 #pragma once

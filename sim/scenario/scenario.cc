@@ -168,7 +168,7 @@ class Parser {
     if (in.TakeIf("choice")) return ListedChoice(in);
     if (in.TakeIf("migration")) return Migration(in);
     if (in.TakeIf("mutant")) {
-      if (in.done()) return in.Error("the id of a mutant (docs/mutants.md)");
+      if (in.done()) return in.Error("the id of a mutant (sim/mutants/README.md)");
       scenario_.options.mutant = std::string(in.Take());
       return absl::OkStatus();
     }

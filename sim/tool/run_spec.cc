@@ -27,7 +27,8 @@ absl::Status ResolveMutant(absl::string_view text, absl::string_view file, std::
   size_t number = 0;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     LineReader in(file, ++number, absl::StripSuffix(line, "\r"));
-    if (in.TakeIf("mutant")) return in.Error("the ID of a mutant that is built (docs/mutants.md)");
+    if (in.TakeIf("mutant"))
+      return in.Error("the ID of a mutant that is built (sim/mutants/README.md)");
   }
   return id.status();
 }

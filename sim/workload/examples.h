@@ -1,4 +1,4 @@
-// ExamplesWorkload: runs statements with known answers (docs/simulator/examples.md).
+// ExamplesWorkload: runs statements with known answers (docs/contributing/examples.md).
 //
 // Invariants:
 //   1. One operation is one case. Which one depends only on the seed, the client and the number of

@@ -1,4 +1,5 @@
-// A live migration, which is a plan of Type 3, as an activity (docs/simulator/migration-tests.md).
+// A live migration, which is a plan of Type 3, as an activity
+// (docs/contributing/migration-tests.md).
 //
 //   1. Both sides form, and the application connects to the proxies.
 //   2. The operator works through the plan's steps, which also start the faults.

@@ -1,4 +1,4 @@
-// A migration by files, of Type 1 or 2, as an activity (docs/simulator/migration-tests.md).
+// A migration by files, of Type 1 or 2, as an activity (docs/contributing/migration-tests.md).
 //
 //   1. Source takes a snapshot under load. In Type 2 it also takes deltas, makes the old database
 //      read-only and takes the last file. The application is stopped.

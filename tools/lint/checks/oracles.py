@@ -1,10 +1,10 @@
-"""Oracles: what a simulated run can fail by, and docs/oracles.md, name the same ones."""
+"""Oracles: what a simulated run can fail by, and sim/oracles/README.md, name the same ones."""
 
 import re
 
 from tree import Finding
 
-_PAGE = "docs/oracles.md"
+_PAGE = "sim/oracles/README.md"
 _NAMED = re.compile(
     r'\b(?:Violation\{|Mismatch\(|Fail\(|GiveUp\(|oracle = )\s*(?:absl::StrCat\()?"([a-z][a-z.-]*)"'
 )
