@@ -29,12 +29,14 @@ STEPS = {
        for release in ("da933b8", "a48dfe6", "775458e", "cfc64e6")},
     **{name: Step(f"tools/dev campaign {name}")
        for name in ("package", "containers", "blackbox", "disk-faults", "libraries", "applications",
-                    "neo4j", "parity", "rocks", "threads")},
+                    "neo4j", "neo4j-move", "parity", "rocks", "threads")},
+    "neo4j-cluster": Step("tools/dev campaign neo4j 20000 --cluster"),
     "blackbox-aged": Step("tools/dev campaign blackbox 300 --aged"),
     "sanitizers": Step("tools/dev nightly sanitizers"),
     "fuzz": Step("env GRAPHDB_FUZZ_SECONDS=60 tools/dev nightly fuzz"),
     "seeds": Step("tools/dev sim explore --seeds {first}..{last}", 10_000),
     "plans": Step(f"tools/dev sim migrate --seed {{first}} --plans {CHUNK}", 2_000),
+    "docs": Step("tools/dev docs"),
     "cold-test": Step("tools/release/cold_test"),
 }
 # They would make a step test another program, or less.
