@@ -160,7 +160,7 @@ def each_alone(bench: Bench, cases: dict[str, Callable[[Bench], Iterable[Figure]
 
 @dataclass
 class Suite:
-    """One table of docs/performance.md. By default, a case is a function from a `Bench` to figures.
+    """One table of figures. By default, a case is a function from a `Bench` to figures.
     Cases that share servers are plain data, and `measure` gets the chosen ones."""
     name: str
     method: str

@@ -7,6 +7,7 @@ Usage: run_test.py GRAPHDB GRAPHDB_CLI POINT_LOAD
 import argparse
 import math
 import os
+import re
 import sys
 import tempfile
 import unittest
@@ -19,7 +20,7 @@ from bench.contest import Contest, Result, Turn, Work, client  # noqa: E402
 from bench.context import Bench  # noqa: E402
 from bench.figures import Bar, compare, paired, ratio, take_turns  # noqa: E402
 from bench.processes import Failure, launcher  # noqa: E402
-from bench.suites import SUITES, neo4j_speed  # noqa: E402
+from bench.suites import PUBLISHED, neo4j_speed  # noqa: E402
 from bench.suites.neo4j_workloads import GROUPS, Data, Kind, Workload  # noqa: E402
 
 PAGE = "before\n<!-- bench/run spill -->\n{}<!-- end -->\n<!-- bench/run aged -->\n<!-- end -->\n"
@@ -63,9 +64,11 @@ class RunTest(unittest.TestCase):
             "| Figure | Measured | Baseline | Ratio |\n|---|--:|--:|--:|\n"
             "| a | 1.50 s | 500 µs | 3,000 |\n| c |  |  | 3.00 |\n\nhow\n"))
 
-    def test_the_manual_has_a_table_for_each_suite(self):
-        for name in SUITES:
-            page.find_table((ROOT / "docs/performance.md").read_text(), name)
+    def test_the_manual_has_a_table_for_each_published_suite(self):
+        text = (ROOT / "docs/performance.md").read_text()
+        self.assertEqual(re.findall(r"<!-- bench/run (\S+) -->", text), list(PUBLISHED))
+        for name in PUBLISHED:
+            page.find_table(text, name)
 
     def test_bad_arguments_change_nothing(self):
         for name, message in (("spil", "no suite"), ("spill/sort", "all cases"), ("cpu", "lacks")):
