@@ -1,6 +1,6 @@
 // LivePlan: the part of a MigrationPlan that describes a live migration (Type 3): the clients, the
 // proxies, the sizes and periods of the migration, and a list of commands and faults.
-// docs/contributing/migration-tests.md lists the fields.
+// scenarios/README.md lists the fields.
 //
 //   "proxies=2 page_keys=3 steps=start,sync,kill:leader/4+300,cutover,wait+500,rollback"
 //

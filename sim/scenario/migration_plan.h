@@ -1,6 +1,6 @@
 // MigrationPlan: one migration from an old database to a cluster of three nodes, with all its
 // faults, as data that can be drawn, shrunk, printed and parsed. sim/run/run.h runs
-// it, and docs/contributing/migration-tests.md lists the fields.
+// it, and scenarios/README.md lists the fields.
 //
 //   "seed=7 clients=2 ids=9 load_ms=700 source=crash:1@300+200 restore_crashes=400,90"
 //
