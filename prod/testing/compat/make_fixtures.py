@@ -5,7 +5,7 @@
 
 DIR holds graphdb, graphdb-cli and graphdb-sim of the release. The script also needs protoc and
 curl, because only the gRPC API can write a bytes value. All data is invented.
-docs/formats/README.md describes the files.
+README.md in this folder describes the files.
 """
 
 import argparse
