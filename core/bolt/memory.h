@@ -1,6 +1,9 @@
 // The memory of large messages and of unread results, which connections hold outside of any running
 // request.
 //
+// A message that gets no memory fails instead of waiting. Bolt does not announce the size of a
+// message, so half-received ones could wait for each other.
+//
 // A MemoryPool may be called on any thread. A MemoryHold is not synchronised.
 #pragma once
 

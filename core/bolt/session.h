@@ -1,6 +1,9 @@
 // Session: the state machine of one Bolt connection. It turns messages into requests of the client
 // API, and knows nothing of sockets or threads.
 //
+// Bolt therefore has the same logins, roles and limits as gRPC, and the simulator and the fuzzers
+// can run it.
+//
 // Invariants:
 //   1. Every message but GOODBYE gets exactly one SUCCESS, FAILURE or IGNORED, in order, unless the
 //      connection ends.

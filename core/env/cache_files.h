@@ -1,5 +1,8 @@
 // CacheFiles: the disk space of a node's read cache. It has two parts: immutable blocks that are
-// mapped into memory, and one saved file that outlives the process (ADR 0110).
+// mapped into memory, and one saved file that outlives the process (ADR 0086).
+//
+// A block needs a successful sync before it leaves the heap, because the system may evict a page
+// whose write-back has failed, and only a sync reports that.
 //
 // Contract:
 //   1. Mapped bytes stay at one address, which is a multiple of 8, until their last owner is gone.

@@ -1,6 +1,10 @@
 // ListItems: the items of a list in a Value or a cypher::Datum. A list of floats may be *packed*:
 // it is then one array of doubles, which conversions share instead of copying, and its items are
-// built only if a caller asks for them (ADR 0124).
+// built only if a caller asks for them.
+//
+// This makes loading embeddings cheap. A separate kind of value for vectors would need a case in
+// every function on lists, and a new record format. If only the array were charged, whether a
+// statement fits would depend on which functions have read the list.
 //
 // Invariants:
 //   1. A packed list is not empty.

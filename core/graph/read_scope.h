@@ -1,6 +1,9 @@
 // ReadScope: the parts of a graph that a statement reads, or that an image of the read cache holds.
 // The ids and labels of all nodes belong to every scope.
 //
+// A scope does not select labels. With an image for each label, a traversal would have to translate
+// the numbers of nodes between images.
+//
 // Plain values; thread-safe.
 #pragma once
 

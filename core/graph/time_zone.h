@@ -1,7 +1,12 @@
-// Time zones: a fixed offset, or a name from the IANA database (ADR 0075).
+// Time zones: a fixed offset, or a name from the IANA database.
 //
 // The rules come from the operating system's tzdata package through Abseil, which caches them.
 // A stored value whose zone this machine does not know keeps its offset.
+//
+// Nodes may have different rules, so only the gateway applies them, when it computes a value. The
+// value stores its offset, and decoding, comparing and indexing never consult the rules. Reading
+// tzdata is the one effect of core without a port, so a simulation with named zones replays only
+// with the same rules. Rules compiled into the program would make each of their changes a release.
 //
 // Thread-safe.
 #pragma once

@@ -8,6 +8,8 @@
 // It reads each version once, and holds only the counts of one slot in memory. For a delta it also
 // reads the versions that the delta supersedes.
 //
+// Deriving them later would make every replica scan the whole graph just as applications arrive.
+//
 // The readers outlive it and do not change meanwhile. Deterministic thread only.
 #pragma once
 

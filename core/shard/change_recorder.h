@@ -1,6 +1,10 @@
 // ChangeRecorder: turns the writes of one log entry into records of the shard's change log, and
 // charges them to the budgets of the holds (rules C1, B7 and B8).
 //
+// A deleted value is copied into the record from the shard's own versions, also on the follower of
+// a live migration. If the feed read it later, every overwritten version would have to be kept for
+// history.changes_retention, which slows down reads.
+//
 // Invariants:
 //   1. A record has the writes of one transaction.
 //   2. While the feed has an intact hold, a logged tombstone has the value that it replaces.

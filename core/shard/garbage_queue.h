@@ -1,5 +1,9 @@
 // GarbageQueue: the keys that have garbage, in the order of the timestamps at which it may be
-// removed (rule L5, ADR 0105). Shards have one from cluster version 10.
+// removed (rule L5). Shards have one from cluster version 10.
+//
+// Hashed ids spread garbage thinly, so a pass over a large shard takes hours. The journal cannot
+// serve as the queue, because it lacks edges and unique values, and has a record for every
+// creation.
 //
 // Invariants:
 //   1. Each superseded version and each tombstone has an item in the queue, unless a walk over the

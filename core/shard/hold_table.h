@@ -4,6 +4,10 @@
 //   const bool taken = holds.Take(take, log);
 //   holds.Store(&log, &batch);
 //
+// Each shard stores its own holds, so it enforces their budget without asking another group, and a
+// hold that has reached only some shards expires by itself. The budget is divided evenly among the
+// shards, so a skewed workload uses it up sooner.
+//
 // Invariants:
 //   1. While a hold keeps changes, the change log has every write that was applied after the hold
 //      was taken, or those before `end_change` if the hold ends at a switch.

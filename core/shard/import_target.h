@@ -1,5 +1,8 @@
 // ImportTarget: what the entries of an import do to one shard (rule M1).
 //
+// An import stores versions with their original timestamps. Transactions would give them new ones,
+// and overlapping files could then bring deleted elements back.
+//
 // Invariants:
 //   1. (token, step) never falls, so a delayed entry of an earlier step or import has no effect.
 //   2. From the copy step to the end step the shard has no client writes, collects no versions,

@@ -4,6 +4,9 @@
 // its job asks each shard which values those nodes have given up, and has the shards of the keys
 // delete them. It then does the same for the values that the nodes have taken.
 //
+// Writing the keys with each batch would shorten the time for which reads are refused, but keys may
+// have later timestamps than the delta, and an abort would have to undo them.
+//
 // Invariants:
 //   1. While a shard vouches for a set during an import, the set's keys are those of the graph at
 //      `visible_through` until the import is decided. An abort therefore has none to undo.

@@ -2,6 +2,8 @@
 // schema in a record of its own, and messages carry only the definitions that their receiver needs.
 // A schema that omits definitions is *partial*. A schema that has become large stays so.
 //
+// A small schema stays in the state record, because a write then reads no further record.
+//
 // Invariants:
 //   1. `large.recent` names every definition that differs between the schema and any of its
 //      revisions from `large.recent_from` on.

@@ -1,10 +1,10 @@
 // The derived data of a restored folder: index entries, counts and unique keys (rule M8,
 // docs/formats/restore-marker.md).
 //
-// A restore does not know the number of shards. It therefore stores index entries and counts as
-// *rows* among the node-local keys, each with its slot, and the founder hands them to the shards.
-// The rows are in the order of the final keys, so that needs no sort. Unique keys depend only on
-// their slot, and are stored in their place.
+// A restore does not know the number of shards, and a flag for it could be wrong. It therefore
+// stores index entries and counts as *rows* among the node-local keys, each with its slot, and the
+// founder hands them to the shards. The rows are in the order of the final keys, so that needs no
+// sort. Unique keys depend only on their slot, and are stored in their place.
 //
 // Invariant: if the record names the file and the timestamp of a complete restore marker, the rows
 // and the unique keys of its sets are those of the restored versions.

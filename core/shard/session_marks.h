@@ -2,6 +2,11 @@
 // (rule T7, docs/internals/safe-retry.md). Each session has a mark with its highest such sequence.
 // From cluster version 11, the marks that are removed to bound their number leave two floors.
 //
+// The floors are of the sequence and of the client's time of issue, and a retry below both gets
+// "outcome unknown". They come from the requests themselves, as in the at-most-once messages of
+// Liskov, Shrira and Wroclawski, so a wrong or missing time cannot repeat a write. Refusing a retry
+// by its age would need clocks that agree, and a Bloom filter of the removed marks would fill up.
+//
 // Invariants, from cluster version 11:
 //   1. A dropped result is covered by the mark of its session, or by both floors.
 //   2. The floors never decrease.

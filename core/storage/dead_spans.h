@@ -1,12 +1,16 @@
 // DeadSpans: the key ranges of one engine that reads have found to hold only dead entries or
-// deleted keys, so that later reads skip each with one seek (rule X11, ADR 0104). SkippingIterator
-// uses and extends them. They are hints: forgetting any of them changes no result.
+// deleted keys, so that later reads skip each with one seek (rule X11). SkippingIterator uses and
+// extends them. They are hints: forgetting any of them changes no result.
 //
 // An entry is *dead* from the timestamp of the next version of its element. A tombstone is dead
 // from its own.
 //
 // Joining spans raises their timestamp, which would make them useless to a read that is slightly
 // older. Such a read learns in a further *layer*, and only what has been dead for a while.
+//
+// Without spans, a search of a queue slows down with every job that has passed through it. Ending
+// an index entry when its version is superseded would double the writes of an update, and a search
+// would still step over it. Stored spans would be replicated state, so reads would have to write.
 //
 // Invariants:
 //   1. Every entry in a span is dead from the span's timestamp. A span that holds a tombstone also

@@ -15,8 +15,10 @@
 //   shard-keyed     0 tag shard suffix      what belongs to a group
 //   node-keyed      0 'Z' suffix            what belongs to this disk, not replicated
 //
-// A type stands as u16 length and its bytes: all edges of a node, of a node and
-// direction, and of a node, direction and type are each one prefix (ADR 0020).
+// A type stands as u16 length and its bytes: all edges of a node, of a node and direction, and of a
+// node, direction and type are each one prefix. With names, keys are the same on every cluster, so
+// copies can be compared key by key. A numeric id would need a dictionary in the meta group and in
+// every snapshot, and a hash would make each range read handle collisions.
 //
 // Invariants:
 //   1. No logical key is a prefix of another.

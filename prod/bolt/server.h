@@ -1,6 +1,6 @@
-// The Bolt port (ADR 0077). Each connection belongs to one event loop. Its session runs there, and
-// its requests take the same way as those of gRPC. Its *network thread* is the loop's own, or else
-// one of this server.
+// The Bolt port. Each connection belongs to one event loop. Its session runs there, and its
+// requests take the same way as those of gRPC. Its *network thread* is the loop's own, or else one
+// of this server.
 //
 // It is started, stopped and destroyed while no loop runs, or on its only loop.
 #pragma once

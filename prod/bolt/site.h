@@ -1,5 +1,8 @@
 // Site: what the Bolt port is to a browser. It decides which pages may open a WebSocket, and serves
-// the files of the console (ADR 0118).
+// the files of the console.
+//
+// The metrics port cannot serve the console, because it has no logins, and a third port would need
+// its own certificates and logins.
 //
 // Invariants:
 //   1. A host name counts as the port's own only if the config names it or it is `localhost`,

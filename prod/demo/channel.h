@@ -4,6 +4,8 @@
 // argument of each :demo command, and the demo answers with the text to print or with an error.
 // Both programs come from one build, so the messages have no version.
 //
+// The socket is inherited, because other users of the machine could reach a control port.
+//
 // Not synchronised.
 #pragma once
 

@@ -1,6 +1,8 @@
 // `graphdb demo`: a database on loopback that needs no config, with a sample graph and a shell.
 //
-// This process only supervises. Each node and the shell run in a child process (ADR 0119).
+// This process only supervises. Each node and the shell run in a child process.
+//
+// Killing a node is therefore a real crash, and the server needs no special mode.
 //
 // Invariants:
 //   1. However this process ends, its nodes end too, and a temporary folder is removed.

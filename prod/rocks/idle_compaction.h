@@ -8,6 +8,8 @@
 // It also compacts the whole engine when a fifth of its entries are tombstones, which RocksDB would
 // keep, with the data beneath them, until enough new data pushes them down. That rewrites at most
 // five entries for each tombstone, and happens only once in five minutes while writes continue.
+// RocksDB's own trigger for files with many tombstones does not fit, because every flushed file has
+// many and overlaps the whole graph.
 //
 // Private to this package. It runs on a thread of its own, and ends before the database is closed.
 #pragma once

@@ -10,6 +10,10 @@
 //      host that was asked for.
 // There is no channel that trusts whatever it meets.
 //
+// Pinning lets graphdb-cli on a node work without a CA: whoever can replace the node's certificate
+// file already controls the node. Using the certificate as its own CA would fail for one that a
+// real CA has issued, and for 127.0.0.1.
+//
 // Thread-safe (no state).
 #pragma once
 

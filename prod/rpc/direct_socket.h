@@ -1,6 +1,6 @@
 // DirectSocket: a TCP connection that carries the messages of one peer stream in place of gRPC
-// (docs/adr/0126-sockets-on-the-loop.md). The stream stays open, and vouches for the connection
-// with a ticket.
+// (docs/adr/0127-gateway-loops.md). The stream stays open, and vouches for the connection with a
+// ticket.
 //
 // The sender writes "GDBPEER1" and the ticket's id. If the ticket has a key, a TLS 1.3 handshake
 // follows, with that as its pre-shared key. The receiver confirms with one byte. Each message then

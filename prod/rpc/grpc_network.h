@@ -12,6 +12,9 @@
 // kReconnectMin, then ever slower up to kReconnectMax. What was queued for a
 // stream that broke is dropped: Raft sends again, and better things.
 //
+// A call for each message would add headers to every one. With one bidirectional stream for each
+// pair, one node would depend on the other to connect.
+//
 // Invariants:
 //   1. All work is done on the loop's thread. What one turn sends to a peer leaves in one frame.
 //   2. At most kQueueBytesMax and kQueueMessagesMax wait per peer; what does not

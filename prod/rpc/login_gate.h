@@ -1,6 +1,10 @@
 // LoginGate: bounds the memory of each connection to the client port that has not logged in. It
 // decides when the connection's ReadMeter gets more credit.
 //
+// A request cannot be refused from its metadata, because released clients may put their password at
+// the end of a first request of 8 MiB. A connection that has logged in stays unmetered even if its
+// user is removed, although its requests are then refused.
+//
 // Invariants, for such a connection while logins are required:
 //   1. One call at a time has the turn, in which it receives a request and has its credentials
 //      checked. Flow control limits each of the others to kWindowBytes.

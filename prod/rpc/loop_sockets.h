@@ -1,9 +1,12 @@
 // LoopSockets: an Asio context that the event loop serves while it waits on a gRPC completion queue
-// (docs/adr/0126-sockets-on-the-loop.md).
+// (docs/adr/0127-gateway-loops.md).
 //
 // gRPC 1.51 has no way to wait for a foreign descriptor, and neither library shows its epoll
 // descriptor. This file therefore defines epoll_wait. It learns both descriptors from their first
 // calls, adds Asio's to gRPC's set, and takes that descriptor's events out of what gRPC receives.
+//
+// If the loop waited in Asio instead, it would miss the completions that gRPC's own threads
+// produce, because gRPC wakes only a thread that waits in it.
 //
 // Invariants:
 //   1. Handlers run only in RunReady.

@@ -1,11 +1,14 @@
 // QueueLoop: an EventLoop that serves a gRPC completion queue. Its thread reads the sockets, runs
-// the core and writes the answers (docs/adr/0068-one-thread-for-io.md). It also serves the sockets
-// of Bolt and of peers (loop_sockets.h), whose handlers run between events.
+// the core and writes the answers (docs/adr/0127-gateway-loops.md). It also serves the sockets of
+// Bolt and of peers (loop_sockets.h), whose handlers run between events.
 //
 // Every tag on the queue is a QueueTag. Tags run between events, on the loop's thread. gRPC has one
 // set of sockets for the process, so a thread that waits on any queue may read those of another.
 //
 // Whoever has operations on the queue ends them before the loop is destroyed.
+//
+// With gRPC's callback API, every message would pass through two threads before it reaches the
+// loop, which costs a point write more than the database's own work.
 #pragma once
 
 #include <cstdint>

@@ -1,8 +1,11 @@
 // ReadMeter: limits how many bytes gRPC may read from one accepted socket.
 //
 // gRPC 1.51 buffers a whole message or header block before it applies a size limit, and it has no
-// hook for its reads. This file therefore defines recvmsg, the only call by which gRPC reads
-// (docs/adr/0079-metered-reads.md). Other sockets of the process are not affected.
+// hook for its reads. This file therefore defines recvmsg, the only call by which gRPC reads.
+// Waking a paused reader needs Linux 4.18. Other sockets of the process are not affected.
+//
+// Polling TCP_INFO would notice an excess only after gRPC has read it. A relay in front of gRPC
+// would copy every byte, and hide the client's address.
 //
 // Invariants:
 //   1. No byte is read beyond the credit. The sender is then held back by TCP.

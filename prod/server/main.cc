@@ -397,7 +397,7 @@ int Main(int argc, char** argv) {
 // jemalloc's options. With an arena for each thread, the memory that one statement has freed could
 // not be used by the next one on another worker, and the node would outgrow its budget. For the
 // same reason, freed pages return to the system soon, and those of large blocks at once. Huge pages
-// make lookups in the caches faster (ADR 0072).
+// make lookups in the caches faster, and cost up to a few dozen MiB.
 const char* malloc_conf = "narenas:1,dirty_decay_ms:1000,oversize_threshold:4194304,thp:always";
 
 int main(int argc, char** argv) {

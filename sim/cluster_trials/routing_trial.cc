@@ -163,7 +163,7 @@ class TimestampsTrial final : public JobTrial {
     const auto schema = Finish(router_.Schema());
     Expect(schema.has_value() && schema->ok() && (**schema)->revision() >= highest_,
            "its schema is older than a timestamp");
-    // An election mark says nothing about later timestamps (ADR 0084).
+    // An election mark says nothing about later timestamps (ADR 0071).
     for (const uint64_t read_ts : {last_issued_, last_issued_ + 1}) {
       v1::ShardRequest request;
       request.mutable_read()->set_read_ts(read_ts);

@@ -1,4 +1,4 @@
-// The read cache of a large graph loads only what statements name (ADR 0131).
+// The read cache of a large graph loads only what statements name (ADR 0086).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

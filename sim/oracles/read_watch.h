@@ -9,9 +9,9 @@
 //   - Who was deposed answers no read above the floor of a later leader: below such a read
 //     that one may commit.
 //   - A leader answers a read only if its group has confirmed it since the read's timestamp
-//     was issued: whether or not anybody else leads by then (ADR 0034). From cluster version 7, a
+//     was issued: whether or not anybody else leads by then (ADR 0071). From cluster version 7, a
 //     confirmation lasts until the oracle or any shard has a new leader, and a new leader prepares
-//     nothing before it has its floor (ADR 0084).
+//     nothing before it has its floor (ADR 0071).
 //   - A read that is confirmed without a round has a witness in the leader's term, and the two are
 //     a quorum (ADR 0071).
 //

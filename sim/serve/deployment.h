@@ -4,6 +4,9 @@
 //
 // The nodes have the server's default limits, not the small ones of other runs.
 //
+// With the proxy, one port survives the loss of any node. A driver's choice among nodes is
+// therefore not tested.
+//
 // Deterministic thread only. A call that returns false has ended the run.
 #pragma once
 

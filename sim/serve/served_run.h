@@ -1,6 +1,9 @@
 // ServedRun: a simulated deployment whose clients are outside the simulator. It takes their bytes
 // as inputs at virtual times, and aims faults at their commits (docs/simulator/serve.md).
 //
+// The inputs are bytes and not requests, so that a replay includes the framing and the session.
+// Commits trigger the faults, because random times would seldom hit a commit of a short test.
+//
 // Invariants:
 //   1. The run is a function of the settings and of the inputs with their times. How the time
 //      between two inputs is divided among calls of AdvanceTo makes no difference.

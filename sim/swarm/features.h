@@ -1,6 +1,14 @@
 // The features among which the swarm divides its CPU time. A feature is a workload, a setting, a
 // family of faults or a procedure.
 //
+// Each feature leads a number of seeds in proportion to its share divided by its recorded cost.
+// Measuring costs during a search would make a seed mean different runs on different machines. The
+// leading feature and its first companion rotate with the seed, because random draws would miss
+// rare pairs.
+//
+// A change to the table gives most seeds a new meaning, so tests use scenario files or search a
+// range of seeds.
+//
 // Pure functions; thread-safe.
 #pragma once
 

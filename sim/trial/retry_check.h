@@ -3,6 +3,8 @@
 // Bolt does not say that a transaction is a retry. It counts as one if it begins with the same
 // statement, and the run has more such transactions than the run without that fault.
 //
+// Each run has one aimed fault. Several would be faster, but a failure would not name its cause.
+//
 // Deterministic thread only.
 #pragma once
 

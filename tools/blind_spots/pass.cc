@@ -4,6 +4,10 @@
 // section `graphdb_conditions`; sim/tool/conditions.h has the layout. A condition with the value V
 // then sets seen[V], and continues with outcome[V]. Checks, mutants, probes and buggify sites are
 // left alone, and so are the branches that the compiler adds for coroutines and destructors.
+//
+// Clang's coverage counters cannot force a condition, and guards in a copy of the sources would
+// need a parser for C++. The plugin recognizes conditions by the names that clang gives to basic
+// blocks, so pass_test must pass with each new version of clang.
 #include <llvm/IR/DebugInfoMetadata.h>
 #include <llvm/IR/IRBuilder.h>
 #include <llvm/IR/InstIterator.h>

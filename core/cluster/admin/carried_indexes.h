@@ -4,6 +4,11 @@
 // A definition is the database's *own* unless it came with the file that was imported or restored
 // last. An import replaces the definitions that came from the source and keeps the own ones.
 //
+// Files carry definitions and no index entries, because the databases may have different numbers of
+// shards. The receiver trusts a constraint, so the sender lists one only if it was in force for the
+// data. Checking the target's own constraints after an import would, on a violation, have to undo
+// the import or drop the constraint, whereas a refusal beforehand changes nothing.
+//
 // The tasks run on the deterministic thread only. The other functions are pure.
 #pragma once
 

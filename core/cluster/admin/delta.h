@@ -1,5 +1,9 @@
 // Writes a delta: the records of the change logs between a base and a new timestamp (rule C2).
 //
+// The records are listed shard by shard in log order, so a delta is written and applied in constant
+// memory, but is consistent only as a whole. Finding the changes among the old versions instead
+// would take a scan of the whole graph.
+//
 // Deterministic thread only.
 #pragma once
 

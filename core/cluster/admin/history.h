@@ -1,5 +1,10 @@
 // The history of a database, and the fork with which `cluster recover` begins a new one (rule C4).
 //
+// A recovery can lose commits that a backup already holds. With timestamps alone, a later delta
+// could continue that backup and produce a state that never existed. No survivor knows which
+// commits were lost, so every recovery requires a full snapshot. A new cluster id would separate
+// the files too, but it is part of every node's identity.
+//
 // Invariant: every timestamp of an earlier history is below the fork, or at it after a restore.
 // A base that is named only by its timestamp is therefore recognized too.
 //

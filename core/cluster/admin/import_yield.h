@@ -1,5 +1,9 @@
 // Removes an unfinished bulk load of rows for a client that wants to write (rule M10).
 //
+// A CSV import sorts by default, so it must not make the writes of other clients fail. A write that
+// waited for the load would time out. The stored runs cannot be kept, because relationships would
+// be visible without their nodes, and unique keys would be missing.
+//
 // Invariants:
 //   1. Only a load that began with `yields` is removed, and only before its outcome is decided.
 //   2. All nodes remove a load under one run, so none takes the removal over from another.

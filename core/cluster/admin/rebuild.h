@@ -1,6 +1,10 @@
 // The rebuilding of a node in place: its store is retired, upon which the node sets its files aside
 // and joins again under a new identity (rule D3).
 //
+// Replacing only the damaged replica would copy less, but a table file holds keys of several
+// shards, and a replica that forgets its log must not vote under its old identity. The old files
+// are kept because damage that was copied to a second replica outvotes the intact one.
+//
 // Deterministic thread only.
 #pragma once
 

@@ -1,6 +1,9 @@
 // FullRun: writes one full snapshot, or the rest of one that was interrupted (rule B10). Its data
 // is a snapshot file (docs/formats/snapshot.md).
 //
+// A checkpoint has one digest of the parts' checksums, so that the meta group's state does not grow
+// with the graph. A node with another version of the program or of zstd begins again.
+//
 // Invariants:
 //   1. Where a part ends depends only on the graph at the snapshot's timestamp and on RunningFull.
 //      Every node therefore writes the same bytes under a name, and a late write does no harm.

@@ -1,6 +1,10 @@
 // The hold that a side of a live migration takes for its continuous backup when it becomes the
 // primary (rule B11). It keeps the graph of that moment and every later change.
 //
+// With a hold, the pause in writes at a switch does not depend on the backup's target. A follower
+// that logged what it applies could keep one chain throughout, but every commit would be stored
+// twice, and it has neither the primary's time marks nor the timestamps of its schema changes.
+//
 // Invariants:
 //   1. Its id names the backup, so a backup that was started later does not use it.
 //   2. It expires unless the backup renews it, so no hold lasts that nobody knows of.

@@ -1,6 +1,11 @@
 // FeedFollower: has the follower of a stream continue the primary's change feed, and knows which
 // cursors a switch would end (rule B7).
 //
+// The follower logs what it applies, under the history that the primary's cursors name. Versions
+// keep their commit timestamps and each switch raises the new primary's oracle, so the commits of
+// both sides form one sequence. Forwarding old cursors to the former primary would fail once that
+// side is switched off.
+//
 // Invariants:
 //   1. Once the primary has given out a cursor, no pull is applied before the follower has been
 //      asked to log it.

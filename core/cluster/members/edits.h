@@ -1,5 +1,10 @@
 // What each membership command does to the topology.
 //
+// A command only records where replicas should be, and each group's leader takes the next safe step
+// towards that (config_step.h). A command can thus be repeated, interrupted or reversed at any
+// time. A coordinator with a queue of moves would have to recover its state and undo half-finished
+// moves.
+//
 // Pure functions.
 #pragma once
 

@@ -1,6 +1,10 @@
 // The changes of the topology that the cluster makes without an operator: it spreads replicas over
 // zones (rule P5), and moves them off a node that stays down (rule P6).
 //
+// A repair drains the node instead of retiring its store, so that the node can return. Nothing is
+// repaired while many nodes are missing: the network or a zone has then failed, and copying would
+// add load to the survivors.
+//
 // Pure function.
 #pragma once
 

@@ -1,6 +1,9 @@
 // Founder: takes a new cluster through its first steps as soon as each is possible. The regular
 // timers would take the same steps, but need several seconds for them.
 //
+// The founder's logs start compacted through index 1, so a new replica is always filled by a Raft
+// snapshot. Joining, catching up and distributing restored data thus share one code path.
+//
 // Invariant: it takes no step that those timers could not take at that moment.
 //
 // Deterministic thread only.

@@ -1,5 +1,7 @@
 // Refuses client writes while some shard has too few replicas with free disk space (rule L7).
 //
+// All writes are refused, because the shards of a write are not known before it runs.
+//
 // Deterministic thread only.
 #pragma once
 

@@ -3,6 +3,9 @@
 //
 // Place: read by Node::Start before log and engine are; kept by bootstrap.
 //
+// The store id is also the id of the node's replicas. Separate replica ids would have to be kept
+// consistent with it, and would add no protection.
+//
 // Invariants:
 //   1. The store id is drawn once and never changes: a wiped disk is another
 //      store.

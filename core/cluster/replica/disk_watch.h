@@ -4,6 +4,10 @@
 // has no majority with more space. Below half of it, the node's replicas of shards take no more
 // entries, so that reads, votes and the meta group can go on.
 //
+// Leadership goes first, so that one full disk among three does not affect clients. A few entries
+// are still accepted where a majority needs them, because a new leader must commit one before it
+// serves reads.
+//
 // Deterministic thread only.
 #pragma once
 

@@ -1,5 +1,5 @@
 // IndexParts: prepares the open parts of the indexes and key sets of a node's shards on workers, so
-// that the entry that ingests a part finds its load ready (ADR 0102).
+// that the entry that ingests a part finds its load ready (ADR 0130).
 //
 // The shards take turns, and use at most half of the workers while there are clients. Each slice is
 // a step of the budget for background work, unless a shard is paused until its part is ready.

@@ -1,5 +1,5 @@
-// LogPacer: decides when the node's log begins its next block (ADR 0126). A block costs a write and
-// a sync whatever it holds, so one that waits for further appends saves processor time.
+// LogPacer: decides when the node's log begins its next block. A block costs a write and a sync
+// whatever it holds, so one that waits for further appends saves processor time.
 //
 // Invariants:
 //   1. A block begins in an event of its own, after those that were ready. It therefore holds all

@@ -10,6 +10,10 @@
 //
 // Place: between the GroupHosts of a node and its PeerLink.
 //
+// With a heartbeat for each group, the work of an idle cluster would grow with its shards. Store
+// liveness with leases, as in CockroachDB, would make idle groups free, but each node's support for
+// a leader would have to be persisted and withdrawn.
+//
 // Invariants:
 //   1. Rounds rise over all groups and incarnations of a node: a round is the
 //      count of the node's starts and, below it, of its rounds since. So an

@@ -1,6 +1,7 @@
 // The scan of a constraint from cluster version 10: it checks the existing elements and writes the
 // unique keys (rules X5 and X7). It stores its position in the first shard, so that any node can
-// continue it.
+// continue it. Storing it in the schema would raise the revision, which clears the caches of plans
+// and vectors.
 //
 // Deterministic thread only.
 #pragma once

@@ -4,6 +4,9 @@
 // and the request normally arrives before the next one does. Writes continue, the log gets no
 // entry, and a change of the leader does not disturb the comparison.
 //
+// A log entry that tells the replicas when to hash would need a new cluster version. Instead, a
+// request that arrives too late is repeated.
+//
 // Deterministic thread only.
 #pragma once
 

@@ -4,6 +4,9 @@
 // covers indexes, counts and old versions as well as the graph. It leaves out only the unique keys
 // that compaction may have removed (rule X15).
 //
+// Applying an entry must therefore write the same bytes in every release that can share a cluster
+// version. Otherwise a scrub reports damage.
+//
 // Invariants:
 //   1. A hash is that of an engine snapshot whose applied record has exactly the requested index.
 //   2. There is at most one digest for each group, and it ends when nobody polls it any more.

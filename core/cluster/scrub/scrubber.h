@@ -1,5 +1,8 @@
-// Scrubber: one node's part of the search for damage (ADR 0095). It verifies the node's files, has
-// the replicas of the groups that it leads compared, and keeps the results in the identity file.
+// Scrubber: one node's part of the search for damage. It verifies the node's files, has the
+// replicas of the groups that it leads compared, and keeps the results in the identity file.
+//
+// The Raft log is not scrubbed: a running node serves entries from memory, and a start verifies
+// every block.
 //
 // Invariants:
 //   1. Damage is recorded only for a failed checksum or by the verdict of a comparison, and is

@@ -1,6 +1,9 @@
 // DrivingReads: the snapshots from which the statements of a gateway take the rows of their
 // batches. They stay readable for as long as their statements run (rule J1).
 //
+// On newer snapshots, a statement would see the writes of its own batches, and could visit a row
+// twice.
+//
 // Invariants:
 //   1. A young snapshot is kept alive like any transaction. Long before that ends, a reader's hold
 //      covers it.

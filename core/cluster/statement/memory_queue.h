@@ -2,6 +2,10 @@
 // Each has given up its work, and waits for a reservation that is several times as large in order
 // to begin again (rule W4).
 //
+// Statements that kept their memory while they wait for more could deadlock. A transient error
+// alone is not enough: auto-commit statements are not retried, and drivers that retry at the same
+// time collide again.
+//
 // Invariants:
 //   1. The oldest statement gets its reservation first.
 //   2. No statement waits for longer than kPatience while the queue does not move.

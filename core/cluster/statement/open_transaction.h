@@ -1,8 +1,11 @@
-// OpenTransactions: the transactions of several statements that are open on one loop (ADR 0076).
+// OpenTransactions: the transactions of several statements that are open on one loop.
 //
 // The request that begins one stays running as its holder, so the transaction has that request's
 // timeout and memory, appears in SHOW TRANSACTIONS, and is rolled back when its client disappears.
 // Each step and the commit are requests of their own.
+//
+// Writes stay on the gateway until the commit. A crash therefore leaves nothing to clean up, but a
+// transaction cannot move to another node.
 //
 // Invariants:
 //   1. At most one step of a transaction runs at a time, and the holder outlives it.

@@ -6,6 +6,10 @@
 // heavy statements compute than they can run, and one of them has used a quarter of its timeout.
 // Then a few are preferred until they end, and the other heavy ones are deferred.
 //
+// A fixed number of running statements would let a few long reports block all others. First come,
+// first served would start each statement when its time is nearly over, and last come, first served
+// would fail old statements although the node could answer all.
+//
 // Invariants:
 //   1. Without overload, all statements have the normal priority.
 //   2. The preferred statements have enough jobs to occupy every worker.

@@ -6,6 +6,10 @@
 //   ... a call of the helper that passes it on, or where there is none of the leader itself ...
 //   detours.Note(leader, helper, answered);
 //
+// Requests are idempotent, so one may arrive over both routes. Raft's messages are not relayed,
+// because Raft needs only a majority. A replica that its leader cannot reach therefore falls behind
+// until the link returns.
+//
 // Deterministic thread only.
 #pragma once
 

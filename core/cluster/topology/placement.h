@@ -58,6 +58,8 @@ WantedReplicas Wanted(ShardId group, const v1::MetaStateView& meta);
 // The active members that joined first vote in the meta group: this many, or as many as the
 // replication factor if that is higher. The other active members stand by as learners. If all have
 // zones, they are taken from each zone in turn, and fewer vote if only then any zone may be lost.
+// If all voted, the ReadIndex round for timestamps would grow with the cluster. With three voters,
+// the loss of two particular nodes would stop every shard.
 inline constexpr size_t kMetaVoters = 5;
 // The number of those that `config` has as learners.
 size_t CountStandbys(const raft::Config& config, const v1::MetaStateView& meta);

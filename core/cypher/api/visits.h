@@ -1,5 +1,10 @@
 // Visits: what a statement reads of an image, so that its transaction can validate it (rule R3).
 //
+// A commit validates keys, ranges and searches, and an image has none of those. The visits become
+// the keys and ranges that the same reads would have on the shards. Repeating the statement there
+// would cost as much as having no cache. The gateway cannot check the visits against the journals
+// itself, because a prepared transaction needs intents on what it has read.
+//
 // Invariant: while it is complete, the statement would have the same result on any graph that
 // differs only in elements which are not listed, and which no search of the transaction finds.
 //

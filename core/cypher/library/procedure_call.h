@@ -4,6 +4,9 @@
 // the calling statement: they share its transaction, its memory budget and its timeout, and they
 // may do only what the procedure's mode allows.
 //
+// A body that accessed records itself would have to repeat what the operators do for validation,
+// constraints, indexes and memory.
+//
 // One thread at a time.
 #pragma once
 

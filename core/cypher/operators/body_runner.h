@@ -4,6 +4,10 @@
 // Rows pass through the body together where that cannot be observed (body_effects.h). Otherwise
 // their reads are made ahead (read_ahead.h), and the body runs once for each of them.
 //
+// Both ways are needed. Reading ahead alone would open the operators for each row, and run the
+// reading ones twice. Running together alone would leave out common loads, such as two MERGEs of
+// one label.
+//
 // Invariants:
 //   1. The results, their order, the writes and the counters are those of one run for each row, in
 //      the order of the rows (rule Q3). So is an error, unless failed_together() is true.

@@ -1,5 +1,14 @@
 // PathSearchNode: the plan node that finds a few matches of a path pattern for each pair of end
-// nodes, without listing the others. docs/adr/0098-path-searches.md describes the method.
+// nodes, without listing the others.
+//
+// A breadth-first search (path_graph.h) finds *walks*, which may repeat a relationship, but a match
+// is a *trail*, which may not. If one path is wanted, the search checks that a shortest walk is a
+// trail. Otherwise, or if it is none, it lists trails by increasing length, with the distances of
+// the walks as lower bounds (trail_finder.h).
+//
+// Whether any trail matches a pattern is NP-complete, so no method is both exact and always fast.
+// Conditions on the whole path, and hops that compete for a few relationships, can take until the
+// timeout.
 //
 // Immutable once planned; thread-safe.
 #pragma once

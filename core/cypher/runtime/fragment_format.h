@@ -6,6 +6,9 @@
 // An output is a v1::QueryRows. If it has no column names, it holds the rows of the program.
 // Otherwise the shard could not compute them within its limits or met an error, and each row holds
 // one of the nodes; the gateway then processes them itself.
+//
+// A serialized expression tree would save the parsing, but would be a second format to validate and
+// to keep compatible between releases.
 #pragma once
 
 #include <cstddef>

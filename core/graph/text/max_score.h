@@ -1,6 +1,8 @@
 // BestOfLists: the best matches of a query of single terms, found without visiting most postings of
 // its common terms. The algorithm is MaxScore with block maxima (docs/internals/search.md).
 //
+// Block-max WAND sorts its cursors for each candidate, which costs more as a query gets longer.
+//
 // Invariant: the matches and their scores are exactly those of RankPart (rule X9).
 //
 // Pure functions; thread-safe.

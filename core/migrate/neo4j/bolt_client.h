@@ -1,5 +1,8 @@
 // BoltClient: the client's side of Bolt 4.4 and 5, as far as reading a database needs it.
 //
+// Debian has no maintained client for these versions. This one lies in core, so that the simulator
+// can break its connections at any byte.
+//
 // Errors: kUnavailable if a new connection may succeed; kUnauthenticated for a refused login or
 // certificate; kPermissionDenied; kNotFound for an unknown database; kInvalidArgument for a
 // statement that the server does not know; kFailedPrecondition if it does not speak Bolt;

@@ -5,6 +5,10 @@
 // only spares the next pass a scan of the cluster. Readers of the cluster see all of a pass or
 // nothing of it.
 //
+// Neo4j's Community Edition has no change feed and no snapshots, so every pass reads the whole
+// source and imports the differences as a delta. With transactions, readers would see half a pass,
+// and the copy could not tell its own writes from a client's.
+//
 // Errors: kFailedPrecondition for a definition, an element or a cluster that does not fit; those of
 // Source, the files and the cluster. The cluster is then as it was, unless `unfinished` is set.
 // Calls block. Not synchronised.

@@ -3,6 +3,10 @@
 // A relationship has three keys in three slots, so no order of the input spares this step. The key
 // space is divided among several sorters, which may work at the same time.
 //
+// The client sorts the whole import. If the nodes sorted, each replica would repeat the work, and
+// would need space and a way to resume. If each batch were sorted alone, every run would overlap
+// the whole shard.
+//
 // Errors: those of env::Sorter; kDataLoss if the output is not the input.
 // Not synchronised. Different threads may fill different SortEntries.
 #pragma once

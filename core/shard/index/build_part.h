@@ -1,5 +1,5 @@
 // PartWriter: derives the entries of the open part of an index from a snapshot, sorts them, and
-// adds them to a load (ADR 0102).
+// adds them to a load (ADR 0130).
 //
 // Invariant: every snapshot in which the part is open leads to the same index. No version is
 // removed while it is open, and one that is added gets its entries at once (rule X1).

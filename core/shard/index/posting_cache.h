@@ -2,6 +2,10 @@
 // those that a *pass* of a TermLoader has read ahead of them. The least recently used ones leave
 // first, and a term that was loaded ahead and not used since leaves before all others.
 //
+// Stored counts and blocks would serve the first search too, but every write would update a shared
+// record for each of its terms. A cache that only searches fill would stay cold for long, because
+// word frequencies have a long tail. Lists have no positions, so phrases read the index.
+//
 // Invariants:
 //   1. No result depends on it.
 //   2. The owner calls OnBatch for every batch of the shard, or else Clear before the next Lend.

@@ -4,6 +4,10 @@
 // A VectorPart keeps the codes of those slots for the next search. Its rows are versions, and a row
 // of an old version only adds a candidate. So it is enough that no visible version is missing.
 //
+// The search is exact, and takes time in proportion to the number of vectors. The index stores no
+// floats: they would double the data, and a search would read four times as many bytes as with the
+// codes.
+//
 // Pure function of the reader; thread-safe.
 #pragma once
 

@@ -1,8 +1,11 @@
 // ContentionHistory: what a gateway remembers in order to tell which statements of explicit
-// transactions should reserve their data. The others pay no round trip for it (ADR 0097).
+// transactions should reserve their data. The others pay no round trip for it.
 //
 // A *shape* is the hash of a statement's text without its literals. A *fingerprint* is the hash of
 // the first statement of a transaction with its parameters, which the driver's retry shares.
+//
+// If leaders reported contended keys instead, every read would pay for it, and the gateway would
+// still not know which key a statement updates next.
 //
 // Invariant: no result depends on it, and each table is bounded.
 //

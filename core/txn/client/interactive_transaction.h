@@ -1,9 +1,13 @@
 // InteractiveTransaction: an explicit transaction that may write. Its client sees the result of
 // each statement before it sends the next, so the gateway cannot simply run it again after a
-// conflict. It takes turns instead (rules T10 and T11, ADR 0097).
+// conflict. It takes turns instead (rules T10 and T11).
 //
 // A contended statement reserves its data before it is answered. If the data has changed, the
 // transaction moves to a later timestamp and the statement runs again.
+//
+// Leaving the retry to the driver is slow, because drivers pause for about a second before each
+// one. A replay without reservations would repeat all earlier statements while others wait, and a
+// replay after every conflict would hide those on which programs and their tests rely.
 //
 // Invariants:
 //   1. Every result that the client has seen is that of its statement at the current start_ts.

@@ -2,6 +2,10 @@
 // what its last attempt touched at the shard leaders, waits for its turn there, and keeps the
 // reservations until it ends.
 //
+// The first conflict suffices, because each lost attempt costs as much as the statement. Locks in
+// the log would survive a change of leader, but would cost a write each and need the detection of
+// deadlocks across shards.
+//
 // No result depends on it, so a shard that does not answer is skipped.
 //
 // Deterministic thread only.

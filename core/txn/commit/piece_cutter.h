@@ -5,6 +5,10 @@
 // records and unique keys, each kind in key order. A shard therefore knows the transaction's nodes
 // when it checks an edge.
 //
+// Applying one large entry would occupy the event loop and delay heartbeats. Each piece is an
+// ordinary prepare with its own validation, because validating all pieces at the end would again
+// take time in proportion to the transaction.
+//
 // Invariants:
 //   1. A piece has at most piece_keys items. It exceeds piece_bytes only if it has a single item.
 //   2. The `vacated` ranges of a deleted node cover all of its edges, and each lies in the piece

@@ -1,10 +1,13 @@
-// Collector: proposes the steps that remove a shard's garbage, and paces them (rule L5, ADR 0105).
+// Collector: proposes the steps that remove a shard's garbage, and paces them (rule L5).
 //
 // One step is in the log at a time. While the node limits its background work (rule W6), a step
 // waits for its turn, unless the shard's writers have paid for it: each key that they queue lets
 // the collector handle two, so it keeps up with them under any load. That allowance lasts until the
 // end of the next period. A walk waits while unique keys are being built, because each batch of
 // them makes it begin again.
+//
+// Garbage is removed by log entries because replicas are compared by digest. A compaction filter
+// would cost less, but each replica would collect at a different time.
 //
 // Deterministic thread only.
 #pragma once

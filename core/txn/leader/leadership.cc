@@ -30,7 +30,7 @@ bool NeedsKeysVersion(const v1::ShardRequest& request) {
          absl::c_any_of(part.read_filters(), [](const auto& one) { return one.hashes_size() > 0; });
 }
 
-// An earlier leader may answer reads until this one has told the oracle of itself (ADR 0084), and
+// An earlier leader may answer reads until this one has told the oracle of itself (ADR 0071), and
 // would miss the effect of these requests. A commit waits for the floor in any case.
 bool WaitsForFloor(const v1::ShardRequest& request, const shard::ShardStateView& state) {
   return (request.has_prepare() || request.has_control()) && shard::FeaturesOf(state).unique_keys &&

@@ -157,7 +157,7 @@ void PendingReads::ConfirmRead(uint64_t id, std::optional<LogIndex> read_index) 
   }
   if (read_index.has_value() && read.ts > covered_.ts) covered_ = {read.ts, *read_index};
   // The first floor of a later leader is above covered_.ts. If it were not above the read too, the
-  // mark would be (ADR 0084).
+  // mark would be (ADR 0071).
   if (read.ts > covered_.ts && read.election_mark != Timestamp() &&
       read.election_mark <= covered_.ts) {
     GRAPHDB_COVER("txn.read_covered_by_mark");

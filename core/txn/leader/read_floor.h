@@ -1,6 +1,15 @@
 // ReadFloor: the timestamp at or below which this leadership proposes no one-shard commit (rule
 // T3), and the spare timestamps just above it.
 //
+// A transaction that may write takes several consecutive timestamps. It starts at the first, and
+// gives the others, its *spares*, to one shard. That saves a one-shard commit a second request to
+// the oracle. Any commit may use a spare that is above the floor and its own start_ts: the serial
+// order needs only the former, and the order of real time only the latter.
+//
+// No spare is used twice, because the floor passes each one that is used. If a read is repeated at
+// a new leader, either that leader's floor is above the spares, or they were issued after its
+// election and the old leader can no longer commit.
+//
 // Invariant: the floor never falls, and never exceeds what the oracle has issued.
 //
 // Deterministic thread only.

@@ -1,5 +1,8 @@
 // RetentionClock: counts janitor periods, and remembers which timestamps had been issued by then.
-// Leaders store it in the shard, so that each continues where the last one stopped (ADR 0105).
+// Leaders store it in the shard, so that each continues where the last one stopped.
+//
+// Versions are retained for longer than a statement of one transaction may run, so an ordinary read
+// need not register at every shard. Only long readers take a hold.
 //
 // Invariants:
 //   1. It never overstates an age. Time without a leader or without a janitor is not counted.

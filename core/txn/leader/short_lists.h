@@ -2,6 +2,9 @@
 // a rare type, and the nodes of a label that lack a property (rule X13). The first search scans the
 // shard, and the list then follows the writes.
 //
+// An index of all types would add a fourth key to every relationship, and entries for missing
+// values would make each sparse index as large as its label.
+//
 // Invariant: a list has every element below `scanned_to` that matches at `from` or later.
 //
 // Deterministic thread only.

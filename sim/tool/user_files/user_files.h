@@ -1,5 +1,5 @@
 // Reads the files of a rehearsal with the code that the server and graphdb-cli use for them. The
-// results are plain values, so no code of prod runs inside a simulation (ADR 0081).
+// results are plain values, so no code of prod runs inside a simulation.
 //
 // Calls block. Every error names its file.
 #pragma once

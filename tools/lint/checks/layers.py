@@ -63,8 +63,8 @@ _EXCEPTIONS = [
     (re.compile(r"sim/rocks_lane"), re.compile(r"prod/rocks"), False),
     (re.compile(r"core/(migrate|snapshot)"), re.compile(r"sim(/.*)?"), True),
 ]
-# The simulator reads a user's files with these headers and targets of prod (ADR 0081). Only the
-# tool may use the package that does so, which keeps them out of every simulated run.
+# The simulator reads a user's files with these headers and targets of prod. Only the tool may use
+# the package that does so, which keeps them out of every simulated run.
 _USER_FILES = "sim/tool/user_files"
 _FILE_READERS = {
     "prod/config/config.h": "//prod/config",

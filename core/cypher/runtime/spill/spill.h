@@ -5,6 +5,11 @@
 //   GRAPHDB_CO_RETURN_IF_ERROR(co_await spill.Finish());
 //   GRAPHDB_CO_RETURN_IF_ERROR(co_await spill.TakeBatch(width, &rows));
 //
+// All operators spill by sorting, because Cypher depends on the order of rows: collect() lists
+// values as they come, and applications expect DISTINCT and groupings to keep an earlier ORDER BY.
+// Rows are sorted by key, and the results by their numbers in the input. Partitioning by hash would
+// do less work for each row, but would need another port and the same merge to restore the order.
+//
 // Invariants:
 //   1. No key is a prefix of another, and no two rows have the same key and number.
 //   2. The methods that do not return a task may block. Only computation lies between them and the
