@@ -47,7 +47,7 @@ class JoinSourcesTest(unittest.TestCase):
                 self.assertLess(unit.index(user), unit.index(declaring))
 
     def output(self):
-        subprocess.run(["g++", "-std=c++20", "-iquote.", "-include", "prelude.h", *self.units,
+        subprocess.run(["g++", "-std=c++23", "-iquote.", "-include", "prelude.h", *self.units,
                         "-o", "program"], cwd=self.root, check=True)
         return subprocess.check_output([self.root / "program"], text=True)
 

@@ -3,7 +3,7 @@
 
 # compile_pass FILE
 compile_pass() {
-  clang++-19 -std=c++20 -shared -fPIC -fno-rtti -DNDEBUG -Wall -Werror \
+  clang++-19 -std=c++23 -shared -fPIC -fno-rtti -DNDEBUG -Wall -Werror \
     -isystem /usr/include/llvm-19 -isystem /usr/include/llvm-c-19 \
     "$(dirname "${BASH_SOURCE[0]}")/pass.cc" -o "$1"
 }

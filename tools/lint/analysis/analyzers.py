@@ -167,7 +167,7 @@ class ClangTidy(Analyzer):
         reported = set(sources).union(*map(self._new_headers, sources))
         headers = "|".join(re.escape(header) for header in sorted(reported))
         return ["--quiet", "--config-file=.clang-tidy", f"--header-filter=(^|/)({headers})$", path,
-                "--", "-xc++", "-std=c++20", "-DNDEBUG", "-w", "-ferror-limit=0",
+                "--", "-xc++", "-std=c++23", "-DNDEBUG", "-w", "-ferror-limit=0",
                 "-fdelayed-template-parsing", "-iquote", ".", "-iquote", str(self._generated),
                 "-isystem", "/usr/include/llvm-19", "-isystem", "/usr/include/llvm-c-19"]
 
