@@ -53,9 +53,14 @@ def packages_of(paths: list[pathlib.Path]) -> list[str]:
     return [owners[name] for name in names]
 
 
+def list_libraries(program: pathlib.Path) -> str:
+    """The output of ldd for Debian's libraries, even if the machine prefers a newer libstdc++."""
+    return run("env", "LD_LIBRARY_PATH=/lib/x86_64-linux-gnu", "ldd", program)
+
+
 def carried_libraries(program: pathlib.Path) -> list[Library]:
     """The libraries that the program needs beyond the base packages, in the order of loading."""
-    listing = run("ldd", program)
+    listing = list_libraries(program)
     if missing := re.findall(r"(\S+) => not found", listing):
         raise PackageError(f"{program} needs {', '.join(missing)}, which is not installed")
     found = re.findall(r"(\S+) => (\S+)", listing)

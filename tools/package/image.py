@@ -69,7 +69,7 @@ def _add_system(root: Archive, programs: list[pathlib.Path]) -> list[str]:
     """Adds the tools, the libraries and the data. Returns the packages that they come from."""
     tools = [pathlib.Path(shutil.which(name, path="/usr/bin:/bin") or name) for name in TOOLS]
     libraries = {name for program in programs + tools
-                 for name in re.findall(r"(/\S+) \(0x", bundle.run("ldd", program))}
+                 for name in re.findall(r"(/\S+) \(0x", bundle.list_libraries(program))}
     for tool in tools:
         root.file(f"/bin/{tool.name}", tool.read_bytes(), 0o755)
     root.link("/bin/sh", "bash")

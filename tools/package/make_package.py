@@ -76,7 +76,7 @@ def write_deb(folder: pathlib.Path, server: SingleFile, simulator: SingleFile, v
     kibibytes = sum(path.lstat().st_size for path in stage.rglob("*")) // 1024
     control = CONTROL.format(version=version, architecture=architecture, kibibytes=kibibytes,
                              libc=bundle.run("getconf", "GNU_LIBC_VERSION").split()[-1],
-                             libstdcxx=bundle.run("g++", "-dumpversion").strip())
+                             libstdcxx=bundle.run("/usr/bin/g++", "-dumpversion").strip())
     put(stage / "DEBIAN/control", control.encode())
     for script in ("postinst", "prerm", "postrm"):
         put(stage / "DEBIAN" / script, (HERE / "debian" / script).read_bytes(), 0o755)
