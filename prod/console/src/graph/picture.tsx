@@ -75,7 +75,7 @@ interface DrawingProps {
 
 export function Drawing({ graph, linkLength, prepare, onSelect, onOpen, children }: DrawingProps) {
   const container = useRef<HTMLDivElement>(null);
-  const canvas = useRef<Canvas>();
+  const canvas = useRef<Canvas>(null);
   const work = useRef(Promise.resolve());
   const [pending, setPending] = useState(1);
   // One change at a time, because each begins at the positions of the one before it.
@@ -92,7 +92,7 @@ export function Drawing({ graph, linkLength, prepare, onSelect, onOpen, children
     enqueue(() => prepare?.());
     return () => {
       canvas.current?.destroy();
-      canvas.current = undefined;
+      canvas.current = null;
     };
   }, []);
   // The wheel alone scrolls the page, unless the picture fills it.

@@ -12,7 +12,7 @@ import { RUN_KEY } from './welcome';
 const FIELDS_MAX = 30;
 
 interface InputProps {
-  editor: RefObject<Editor>;
+  editor: RefObject<Editor | null>;
   schema: Schema;
   parameters: Parameters;
   setParameters: (parameters: Parameters) => void;
