@@ -19,7 +19,9 @@ from pathlib import Path
 from prod.testing.launcher.nodes import Failure, free_address
 
 VERSION = "5.26.30"
-OLDEST_VERSION, NEWEST_VERSION = "4.4.44", "2026.08.1"
+OLDEST_VERSION, NEWEST_VERSION = "4.4.44", "2026.10.2"
+_JAVA_RELEASES = {"4": (17, 11), "5": (21, 17)}
+_JAVA_RELEASES_OF_NEWEST = (25, 21)
 _START_SECONDS_MAX = 600
 _PROJECT = """<project>
   <modelVersion>4.0.0</modelVersion>
@@ -38,14 +40,13 @@ def _require(program: str, package: str) -> None:
 
 
 def _java_for(version: str) -> str:
-    """The releases that are named after a year need Java 21 or later."""
-    if not version.startswith("20"):
-        _require("java", "default-jre-headless")
-        return "java"
-    for release in sorted(Path("/usr/lib/jvm").glob("*/release"), reverse=True):
-        if re.search(r'^JAVA_VERSION="(2[1-9]|[3-9]\d)', release.read_text(), re.MULTILINE):
-            return str(release.parent / "bin" / "java")
-    raise Failure(f"Neo4j {version} needs Java 21 or later in /usr/lib/jvm")
+    """Returns the newest installed Java that this release of Neo4j runs on."""
+    wanted = _JAVA_RELEASES.get(version.partition(".")[0], _JAVA_RELEASES_OF_NEWEST)
+    for major in wanted:
+        for release in sorted(Path("/usr/lib/jvm").glob("*/release")):
+            if re.search(rf'^JAVA_VERSION="{major}\b', release.read_text(), re.MULTILINE):
+                return str(release.parent / "bin" / "java")
+    raise Failure(f"Neo4j {version} needs Java {' or '.join(map(str, wanted))} in /usr/lib/jvm")
 
 
 def _name_in(version: str, setting: str) -> str:
@@ -141,7 +142,7 @@ class Neo4jServer:
         deadline = time.monotonic() + _START_SECONDS_MAX
         while "Started." not in (log := self.log()):
             if self.process.poll() is not None or time.monotonic() > deadline:
-                raise Failure(f"Neo4j has not started; it needs Java 17 or 21:\n{log[-2000:]}")
+                raise Failure(f"Neo4j has not started:\n{log[-2000:]}")
             time.sleep(0.2)
 
     def start(self) -> None:
