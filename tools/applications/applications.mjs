@@ -5,14 +5,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 
-import { load } from '../../prod/testing/drivers/packages.mjs';
+import { loadNeogma } from '../../prod/testing/drivers/packages.mjs';
 import { driver, password, session, url, username, value, write } from './client.mjs';
 
 const right = process.argv[3] === 'right';
 const key = randomUUID();
 
 async function withModel(label, schema, work) {
-  const { Neogma, ModelFactory } = load('neogma');
+  const { Neogma, ModelFactory } = loadNeogma();
   const neogma = new Neogma({ url, username, password });
   await work(ModelFactory({ label, schema, primaryKeyField: 'id' }, neogma), neogma);
   await neogma.driver.close();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, drivers, eventually, fails, handOver, run as runCase, urls } from './application.mjs';
-import { load, neo4j } from './packages.mjs';
+import { loadNeogma, neo4j } from './packages.mjs';
 
 const driver = connect();
 const one = async (text, parameters, using = driver) =>
@@ -149,7 +149,7 @@ const cases = {
   },
 
   async neogma() {
-    const { Neogma, ModelFactory } = load('neogma');
+    const { Neogma, ModelFactory } = loadNeogma();
     const neogma = new Neogma({ url: urls[0], username: '', password: '' });
     drivers.push(neogma.driver);
     const schema = { id: { type: 'string', required: true }, age: { type: 'number' } };

@@ -14,17 +14,18 @@ from prod.testing.launcher.nodes import Failure
 
 HERE = Path(__file__).resolve().parent
 _CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "graphdb/libraries"
-_UV = "uv==0.13.8"
+_UV = "uv==0.14.1"
 
 # The libraries need different versions of the driver, so each has an environment of its own.
 _PYTHON = {
     "driver": "neo4j==6.4.1",
     "mcp": "mcp-neo4j-cypher==0.6.0",
-    "langchain": "langchain-neo4j==0.11.0 langchain-core==1.9.8 neo4j==6.4.1",
-    "llamaindex": "llama-index-graph-stores-neo4j==0.8.0 llama-index-core==0.14.25 "
+    "langchain": "langchain-neo4j==0.11.0 langchain-core==1.9.9 neo4j==6.4.1",
+    "llamaindex": "llama-index-graph-stores-neo4j==0.8.0 llama-index-core==0.14.26 "
                   "llama-index-vector-stores-neo4jvector==0.7.0 neo4j==5.28.8",
     "graphrag": "neo4j-graphrag==1.22.0 neo4j==6.4.1",
-    "neomodel": "neomodel==7.0.0 neo4j==6.1.0",
+    "neomodel": "neomodel==7.1.0 neo4j==6.1.0",
+    # It does not support Python 3.15, which is why .python-version names 3.14.
     "cognee": "cognee[neo4j]==1.6.6 neo4j==5.28.8",
     "cartography": "cartography==0.143.0 neo4j==6.4.1",
 }
@@ -77,7 +78,7 @@ def python(name: str) -> Path:
         _run(folder, "python3", *uv, "venv", "--python", sys.executable, ".")
         _run(folder, "python3", *uv, "pip", "install", "--python", folder / "bin/python",
              *_PYTHON[name].split())
-    return _installed(f"python-{name}", _PYTHON[name], install) / "bin"
+    return _installed(f"python-{name}", f"{_PYTHON[name]}\n{sys.version}", install) / "bin"
 
 
 def jars(project: str) -> str:
@@ -96,6 +97,6 @@ def java_tests() -> str:
 
     def install(folder: Path) -> None:
         _run(folder, "default-jdk-headless", "javac", "-J-XX:TieredStopAtLevel=1", "-parameters",
-             "-encoding", "UTF-8", "-proc:none", "-cp", libraries, "-d", ".", *sources)
+             "--release", "25", "-proc:none", "-cp", libraries, "-d", ".", *sources)
     request = "".join(file.read_text() for file in [HERE / "java/pom.xml", *sources])
     return f"{_installed('java-classes', request, install)}:{libraries}"

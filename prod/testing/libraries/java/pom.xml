@@ -4,14 +4,15 @@
   <parent>
     <groupId>org.springframework.boot</groupId>
     <artifactId>spring-boot-starter-parent</artifactId>
-    <version>4.2.0</version>
+    <version>4.2.1</version>
     <relativePath/>
   </parent>
   <groupId>graphdb</groupId>
   <artifactId>library-tests</artifactId>
   <version>1</version>
   <properties>
-    <neo4j-java-driver.version>6.3.0</neo4j-java-driver.version>
+    <java.version>25</java.version>
+    <neo4j-java-driver.version>6.5.0</neo4j-java-driver.version>
   </properties>
   <dependencies>
     <dependency>
