@@ -58,13 +58,22 @@ def list_libraries(program: pathlib.Path) -> str:
     return run("env", "LD_LIBRARY_PATH=/lib/x86_64-linux-gnu", "ldd", program)
 
 
+def packaged_file(name: str | pathlib.Path) -> pathlib.Path:
+    """Follows a link, except that of libstdc++, which a newer GCC redirects to its own file."""
+    path = pathlib.Path(name)
+    if path.name != "libstdc++.so.6":
+        return path.resolve()
+    listing = run("dpkg-query", "--listfiles", "libstdc++6")
+    return pathlib.Path(re.findall(r"^.*/libstdc\+\+\.so\.6\.[\d.]+$", listing, re.MULTILINE)[0])
+
+
 def carried_libraries(program: pathlib.Path) -> list[Library]:
     """The libraries that the program needs beyond the base packages, in the order of loading."""
     listing = list_libraries(program)
     if missing := re.findall(r"(\S+) => not found", listing):
         raise PackageError(f"{program} needs {', '.join(missing)}, which is not installed")
     found = re.findall(r"(\S+) => (\S+)", listing)
-    paths = [pathlib.Path(path).resolve() for _, path in found]
+    paths = [packaged_file(path) for _, path in found]
     return [Library(soname, path, package)
             for (soname, _), path, package in zip(found, paths, packages_of(paths))
             if package not in BASE_PACKAGES]

@@ -57,6 +57,9 @@ make_bare_root() {
     install -D "$library" "$root$library"
   done < <(dpkg-query --listfiles libc6 libstdc++6 libgcc-s1 |
     grep -E '^(/usr)?/lib(64|/[^/]+)?/[^/]+\.so\.[0-9]+$')
+  # A newer GCC redirects the link to its own file.
+  library=$(dpkg-query --listfiles libstdc++6 | grep -E '/libstdc\+\+\.so\.6\.[0-9.]+$')
+  install "$library" "$root${library%.so.*}.so.6"
 }
 
 # Everything that an installation must leave alone when it is repeated.

@@ -74,7 +74,7 @@ def _add_system(root: Archive, programs: list[pathlib.Path]) -> list[str]:
         root.file(f"/bin/{tool.name}", tool.read_bytes(), 0o755)
     root.link("/bin/sh", "bash")
     for name in libraries:
-        root.file(name, pathlib.Path(name).read_bytes(), 0o755)
+        root.file(name, bundle.packaged_file(name).read_bytes(), 0o755)
     for path in ZONES.rglob("*"):
         if path.is_symlink():
             root.link(str(path), str(path.readlink()))
@@ -85,7 +85,7 @@ def _add_system(root: Archive, programs: list[pathlib.Path]) -> list[str]:
             root.file(f"/etc{entry[0]}", pathlib.Path(name).read_bytes())
     root.file("/etc/ssl/certs/ca-certificates.crt",
               b"\n".join(path.read_bytes() for path in sorted(AUTHORITIES.glob("*.crt"))))
-    files = [path.resolve() for path in [*tools, *map(pathlib.Path, libraries)]]
+    files = [*map(bundle.packaged_file, tools), *map(bundle.packaged_file, libraries)]
     return sorted({*bundle.packages_of(files), "ca-certificates", TERMINALS_PACKAGE, "tzdata"})
 
 
