@@ -5,11 +5,13 @@
 set -u
 sim=$1
 shift
+[ -z "${TEST_SHARD_STATUS_FILE:-}" ] || touch "$TEST_SHARD_STATUS_FILE"
 status=0 named=0
 for path in "$@"; do
   mutant=$(sed -n 's/^# mutant: //p' "$path")
   [ -n "$mutant" ] || continue
   named=$((named + 1))
+  ((named % ${TEST_TOTAL_SHARDS:-1} == ${TEST_SHARD_INDEX:-0})) || continue
   seeds=$(sed -n 's/^# mutant-seeds: //p' "$path")
   [[ $seeds == *..* ]] || seeds=1..${seeds:-40}
   output=$("$sim" run --scenario "$path" --seeds "$seeds" --fail-fast \
