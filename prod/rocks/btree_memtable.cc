@@ -181,9 +181,13 @@ class CursorStorage {
     Placed(Tree* tree, CursorStorage* owner) : Lease{owner, this}, Cursor(tree) {}
   };
 
+  struct alignas(Placed) Room {
+    char bytes[sizeof(Placed)];
+  };
+
   std::mutex mutex_;
-  std::deque<std::aligned_storage_t<sizeof(Placed), alignof(Placed)>> slots_;  // guarded by mutex_
-  std::vector<void*> free_;                                                    // guarded by mutex_
+  std::deque<Room> slots_;   // guarded by mutex_
+  std::vector<void*> free_;  // guarded by mutex_
 };
 
 class BtreeMemtable final : public rocksdb::MemTableRep {

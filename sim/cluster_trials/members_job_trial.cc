@@ -85,7 +85,7 @@ class MembersJobTrial final : public JobTrial {
   bool Fits(uint32_t node, const v1::MemberInfo& shown) const {
     uint32_t votes = 0;
     for (uint32_t shard = 0; shard < meta_.shards(); ++shard)
-      votes += LiveVoters(shard).count(node);
+      votes += static_cast<uint32_t>(LiveVoters(shard).count(node));
     auto state = meta_.CanHold(node) ? v1::MemberInfo::REPLACING : v1::MemberInfo::JOINING;
     if (meta_.HasJoined(node)) state = v1::MemberInfo::ACTIVE;
     if (!meta_.IsActive(node)) {

@@ -184,7 +184,8 @@ MaybeViolation ClaimWatch::Look() {
   const uint64_t turn = world_.options().seed + world_.now().milliseconds() / kAsksOneNodeForMs;
   Doubts doubts;
   MaybeViolation found = CheckReadiness(&doubts);
-  if (!found) found = CheckHealth(NodeId(turn % world_.options().nodes), &doubts);
+  const NodeId asked(static_cast<uint32_t>(turn % world_.options().nodes));
+  if (!found) found = CheckHealth(asked, &doubts);
   doubts_ = std::move(doubts);
   return found;
 }

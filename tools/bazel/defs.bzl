@@ -23,8 +23,10 @@ _WARNINGS = [
 # NDEBUG switches off assert() in the libraries, never GRAPHDB_CHECK.
 _COPTS = _WARNINGS + ABI_COPTS + select({
     "//tools/bazel:gcc": [
+        "-Wno-cpp",  # Debian's Abseil includes <ciso646>.
         "-Wno-error=array-bounds",
         "-Wno-error=maybe-uninitialized",
+        "-Wno-error=shadow",  # It reports a macro within the argument of the same macro.
         "-Wno-error=stringop-overflow",
         "-Wno-error=stringop-overread",
     ],
