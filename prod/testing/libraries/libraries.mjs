@@ -77,7 +77,7 @@ test('@neo4j/introspector', async (t) => {
   const older = load('neo4j-driver-5').driver(url);
   t.after(() => older.close());
   const types = await load('@neo4j/introspector').toGraphQLTypeDefs(() => older.session());
-  for (const line of ['name: String!', 'tags: [String]!', 'price: Float\n', 'year: BigInt\n', 'wroteBooks: [Book!]!']) {
+  for (const line of ['name: String!', 'tags: [String!]!', 'price: Float\n', 'year: BigInt\n', 'wroteBooks: [Book!]!']) {
     assert.ok(types.includes(line), `${line} in ${types}`);
   }
 });
