@@ -27,8 +27,9 @@ _STOP_SECONDS_MAX = 120
 _IDLE_SECONDS = 3  # longer than an idle node waits before it compacts
 _IDLE_PROCESSORS = 0.2
 _PR_SET_PDEATHSIG = 1
+_SYS_PIDFD_OPEN = 434  # on every architecture
 _BLOCK_BYTES = 512
-_libc = ctypes.CDLL(None)
+_libc = ctypes.CDLL(None, use_errno=True)
 
 Process = subprocess.Popen[bytes]
 
@@ -48,6 +49,14 @@ def _peak_bytes(pid: int) -> int:
     """A process that has ended has none."""
     after = Path(f"/proc/{pid}/status").read_text().partition("VmHWM:")[2]
     return int(after.split()[0]) * 1024 if after else 0
+
+
+def _open_pidfd(pid: int) -> int:
+    """A Python that was built against old kernel headers has no os.pidfd_open."""
+    descriptor: int = _libc.syscall(_SYS_PIDFD_OPEN, pid, 0)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return descriptor
 
 
 def disk_bytes(folder: Path, pids: list[int]) -> int:
@@ -204,7 +213,7 @@ class Meter:
     def _sampling(self, name: str, process: Process) -> Iterator[int]:
         """Yields a descriptor that becomes readable when the command ends, and reaps it."""
         self._commands[name] = process
-        ended = os.pidfd_open(process.pid)
+        ended = _open_pidfd(process.pid)
         try:
             yield ended
         finally:
