@@ -41,7 +41,7 @@ class Applier {
         batch_(batch),
         result_(result) {}
 
-  absl::Status Run(const v1::ShardCommand& command);
+  absl::Status Run(LogIndex index, const v1::ShardCommand& command);
 
  private:
   absl::Status RunBody(const v1::ShardCommand& command);
@@ -103,7 +103,7 @@ class Applier {
   // The shard has ceased to vouch for a set of unique keys.
   void NoteObsoleteKeys();
   bool IsObsolete(absl::string_view key) const;
-  absl::Status QueueGarbage(v1::ShardCommand::BodyCase kind);
+  absl::Status QueueGarbage(LogIndex index, v1::ShardCommand::BodyCase kind);
   absl::Status Collect(const v1::Collect& collect);
   absl::Status CollectByPass(const storage::CollectOptions& options);
   absl::Status CollectByQueue(storage::CollectOptions options);

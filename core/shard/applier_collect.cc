@@ -68,7 +68,7 @@ void Applier::NoteObsoleteKeys() {
   if (!DropsKeys(state_)) ScheduleWalk(/*elements=*/false, &state_);
 }
 
-absl::Status Applier::QueueGarbage(v1::ShardCommand::BodyCase kind) {
+absl::Status Applier::QueueGarbage(LogIndex index, v1::ShardCommand::BodyCase kind) {
   if (!HasGarbageQueue()) return absl::OkStatus();
   // Imports and migrations copy versions in any order, and do not say which of them are creations.
   if (kind == v1::ShardCommand::kControl && !GRAPHDB_MUTANT("rule-L5.queues-copies")) {
@@ -76,7 +76,11 @@ absl::Status Applier::QueueGarbage(v1::ShardCommand::BodyCase kind) {
   }
   if (garbage_.empty()) return absl::OkStatus();
   result_->queued = garbage_.size();
-  if (GarbageQueue(shard_, reader_, &state_, batch_).Add(std::exchange(garbage_, {}))) PutState();
+  // The items of a key that wait for a build get one timestamp, and each stands for one version.
+  const bool may_repeat = kind == v1::ShardCommand::kCollect && FeaturesOf(state_).whole_builds &&
+                          !GRAPHDB_MUTANT("rule-L5.keeps-equal-items");
+  GarbageQueue queue(shard_, reader_, &state_, batch_);
+  if (queue.Add(std::exchange(garbage_, {}), may_repeat ? index : LogIndex())) PutState();
   return absl::OkStatus();
 }
 

@@ -159,7 +159,7 @@ void CheckEntryState(ShardId shard, const v1::ShardCommand& command, absl::strin
 
 }  // namespace
 
-absl::Status Applier::Run(const v1::ShardCommand& command) {
+absl::Status Applier::Run(LogIndex index, const v1::ShardCommand& command) {
   GRAPHDB_ASSIGN_OR_RETURN(const std::optional<std::string> state, reader_.Get(StateKey(shard_)));
   if (state.has_value()) GRAPHDB_RETURN_IF_ERROR(ParseRecord("shard state", *state, &state_));
   slots_ = SlotsOf(state_);
@@ -174,7 +174,7 @@ absl::Status Applier::Run(const v1::ShardCommand& command) {
   GRAPHDB_RETURN_IF_ERROR(RunBody(command));
   GRAPHDB_ASSIGN_OR_RETURN(const bool recorded, recorder_.Finish());
   if (recorded) PutState();
-  GRAPHDB_RETURN_IF_ERROR(QueueGarbage(command.body_case()));
+  GRAPHDB_RETURN_IF_ERROR(QueueGarbage(index, command.body_case()));
   GRAPHDB_RETURN_IF_ERROR(UpdateIndexes(command.body_case()));
   LowerHeads();
   if (CostlyChecksEnabled() && state) CheckEntryState(shard_, command, *state, state_, *batch_);

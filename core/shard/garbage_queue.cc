@@ -107,7 +107,7 @@ absl::StatusOr<Timestamp> ForEachGarbageKey(const env::KvReader& reader, ShardId
   return kMaxTimestamp;
 }
 
-bool GarbageQueue::Add(std::vector<storage::GarbageItem> items) {
+bool GarbageQueue::Add(std::vector<storage::GarbageItem> items, LogIndex distinct_in) {
   const auto by_time = [](const auto& a, const auto& b) { return a.ts < b.ts; };
   if (!std::is_sorted(items.begin(), items.end(), by_time)) {
     std::stable_sort(items.begin(), items.end(), by_time);
@@ -123,6 +123,10 @@ bool GarbageQueue::Add(std::vector<storage::GarbageItem> items) {
     }
     std::string value = EncodeRecord(record);
     hashed.append(value);
+    if (distinct_in != LogIndex()) {
+      PutBig64(&hashed, distinct_in.value());
+      PutBig64(&hashed, end);
+    }
     const QueuePosition position{items[end - 1].ts.value(),
                                  KeyedHash128(kGarbageHashKey, hashed).low >> 1};
     batch_->Put(GarbageKey(shard_, position), std::move(value));

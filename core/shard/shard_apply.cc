@@ -589,7 +589,7 @@ absl::StatusOr<ApplyResult> ShardStateMachine::Apply(Term term, LogIndex index,
   KeyEffects reads;
   const RecordingReader recording(engine, &reads);
   Applier applier(shard_, pages_, newest_, checks ? recording : engine, nodes, batch, &result);
-  GRAPHDB_RETURN_IF_ERROR(applier.Run(parsed));
+  GRAPHDB_RETURN_IF_ERROR(applier.Run(index, parsed));
   if (checks) EntryCheck(shard_, parsed, result, *batch, std::move(reads)).Run();
   return result;
 }
