@@ -29,10 +29,11 @@ def plot(results_file: Path, picture: Path) -> None:
         raise Impossible(f"{results_file} has no step with clients")
     if not shutil.which("gnuplot"):
         raise Impossible("gnuplot is not installed; on Debian, install gnuplot-nox")
-    rows = -(-len(timelines) // _COLUMNS)
+    columns = min(len(timelines), _COLUMNS)
+    rows = -(-len(timelines) // columns)
     script = [f"set terminal svg size {_PANEL_PIXELS[0] * _COLUMNS},{_PANEL_PIXELS[1] * rows + 30} "
               "font 'sans-serif,11' background 'white' noenhanced", _STYLE,
-              f"set multiplot layout {rows},{_COLUMNS} title '{nodes:,} nodes. Dashed lines are "
+              f"set multiplot layout {rows},{columns} title '{nodes:,} nodes. Dashed lines are "
               "the limits for the 99th percentile; the step runs in the shaded time.'"]
     for name, timeline in timelines.items():
         points = "\n".join(" ".join(f"{float(value):.4g}" for value in point)

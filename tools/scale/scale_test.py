@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The scale campaign's generator, its resumption and its check of writes, without servers."""
+"""The scale campaign's generator, resumption, meter and check of writes, without servers."""
 
 import csv
 import os
@@ -13,6 +13,7 @@ sys.dont_write_bytecode = True
 from clients import (OK, UNKNOWN, Request, overlapping, p99_ms, read_log, timeline,  # noqa: E402
                      violations)
 from graph import KNOWS_FILE, PEOPLE_FILE, Graph  # noqa: E402
+from meter import CommandFailed, Meter  # noqa: E402
 from plan import OWNERS, RUNS, STEPS, Impossible, Progress, disk_estimate  # noqa: E402
 
 NAMES = [step.name for step in STEPS]
@@ -162,6 +163,16 @@ class ClientsTest(FolderTest):
             (0, 14, 1, 0), (2, 15, 3, 0))]
         self.assertEqual(timeline(requests, 10, 16, zero=12, points=3),
                          [(-2, 750, 2000), (2, 1000, 3000)])
+
+
+class MeterTest(FolderTest):
+    def test_a_command_gives_its_output_its_status_and_its_memory(self):
+        meter = Meter(self.folder())
+        self.assertEqual(meter.run("/bin/sh", "-c", "echo done"), "done\n")
+        self.assertGreater(meter.peak_memory["sh"], 0)
+        with self.assertRaises(CommandFailed) as caught:
+            meter.run("/bin/sh", "-c", "exit 3")
+        self.assertEqual(caught.exception.status, 3)
 
 
 if __name__ == "__main__":
