@@ -102,7 +102,6 @@ class Applier {
   absl::StatusOr<bool> LeaveToWalk(absl::string_view key);
   // The shard has ceased to vouch for a set of unique keys.
   void NoteObsoleteKeys();
-  bool IsObsolete(absl::string_view key) const;
   absl::Status QueueGarbage(LogIndex index, v1::ShardCommand::BodyCase kind);
   absl::Status Collect(const v1::Collect& collect);
   absl::Status CollectByPass(const storage::CollectOptions& options);

@@ -30,17 +30,13 @@ void Applier::NoteCollectDue(Timestamp floor) {
   PutState();
 }
 
-bool Applier::IsObsolete(absl::string_view key) const {
-  return storage::IsUniqueKey(key) && !VouchesFor(state_.indexes(), GenerationOfKey(key));
-}
-
 absl::Status Applier::NoteClientWrite(absl::string_view key, Timestamp ts, bool tombstone,
                                       bool adds) {
   if (!HasGarbageQueue()) {
     NoteCollectDue(ts);
     return absl::OkStatus();
   }
-  if (!tombstone && !IsObsolete(key)) {
+  if (!tombstone && !key_sets_.IsObsolete(key)) {
     if (adds) return absl::OkStatus();
     GRAPHDB_ASSIGN_OR_RETURN(const bool left, LeaveToWalk(key));
     if (left) return absl::OkStatus();
@@ -76,11 +72,9 @@ absl::Status Applier::QueueGarbage(LogIndex index, v1::ShardCommand::BodyCase ki
   }
   if (garbage_.empty()) return absl::OkStatus();
   result_->queued = garbage_.size();
-  // The items of a key that wait for a build get one timestamp, and each stands for one version.
-  const bool may_repeat = kind == v1::ShardCommand::kCollect && FeaturesOf(state_).whole_builds &&
-                          !GRAPHDB_MUTANT("rule-L5.keeps-equal-items");
+  const LogIndex returned_by = kind == v1::ShardCommand::kCollect ? index : LogIndex();
   GarbageQueue queue(shard_, reader_, &state_, batch_);
-  if (queue.Add(std::exchange(garbage_, {}), may_repeat ? index : LogIndex())) PutState();
+  if (queue.Add(std::exchange(garbage_, {}), returned_by)) PutState();
   return absl::OkStatus();
 }
 
@@ -149,7 +143,7 @@ absl::Status Applier::Collect(const v1::Collect& collect) {
     return absl::OkStatus();
   }
   storage::CollectOptions options;
-  options.is_obsolete = [this](absl::string_view key) { return IsObsolete(key); };
+  options.is_obsolete = [this](absl::string_view key) { return key_sets_.IsObsolete(key); };
   // A blank may be the only write that reveals a late copy of its prepare. Any other write of an
   // obsolete key is refused anyway.
   options.keeps_recent_blanks = HasGarbageQueue() && !GRAPHDB_MUTANT("rule-T1.late-copy-of-blanks");

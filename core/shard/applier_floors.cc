@@ -18,6 +18,7 @@
 #include "core/shard/index/follow.h"
 #include "core/shard/index/journal.h"
 #include "core/shard/intents.h"
+#include "core/shard/key_load.h"
 #include "core/shard/live_side.h"
 #include "core/shard/session_marks.h"
 #include "core/storage/element_keys.h"
@@ -69,10 +70,8 @@ absl::Status Applier::SetVersion(const v1::SetClusterVersion& set) {
     state_.mutable_live()->set_stored_earlier(true);
   }
   if (reaches(&Features::garbage_queue)) BeginGarbageQueue(&state_);
-  if (reaches(&Features::whole_builds) && !GRAPHDB_MUTANT("rule-X7.walks-after-two-builds")) {
-    // The sort gives a second version to the keys that are already there, and those have no items.
-    GRAPHDB_ASSIGN_OR_RETURN(const StoredKeySets* const sets, key_sets_.Get());
-    if (sets->AnyIsBeingBuilt()) ScheduleWalk(/*elements=*/false, &state_);
+  if (reaches(&Features::whole_builds)) {
+    GRAPHDB_RETURN_IF_ERROR(BeginKeyLoads(reader_, shard_, &state_));
   }
   if (reaches(&Features::large_schemas)) {
     GRAPHDB_RETURN_IF_ERROR(SplitSchemaIfLarge(reader_, shard_, state_.mutable_indexes(), batch_));

@@ -21,6 +21,8 @@ class EntryKeySets {
 
   absl::StatusOr<const StoredKeySets*> Get();
 
+  // Whether it is a unique key for whose set the shard does not vouch.
+  bool IsObsolete(absl::string_view key) const;
   absl::StatusOr<bool> TouchesDroppedKey(const Touched& touched);
   // Removes the items of dropped keys, and moves those that must wait for a build to `later`.
   absl::Status SortOutItems(Timestamp floor, std::vector<storage::GarbageItem>* items,
@@ -29,8 +31,6 @@ class EntryKeySets {
   absl::StatusOr<bool> HoldsWalkBack();
 
  private:
-  bool IsObsolete(absl::string_view key) const;
-
   const env::KvReader& reader_;
   const ShardId shard_;
   const v1::ShardStateRecord& state_;

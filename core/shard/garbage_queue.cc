@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/base/threshold.h"
+#include "core/shard/cluster_version.h"
 #include "core/shard/records.h"
 
 namespace graphdb::shard {
@@ -107,7 +108,11 @@ absl::StatusOr<Timestamp> ForEachGarbageKey(const env::KvReader& reader, ShardId
   return kMaxTimestamp;
 }
 
-bool GarbageQueue::Add(std::vector<storage::GarbageItem> items, LogIndex distinct_in) {
+bool GarbageQueue::Add(std::vector<storage::GarbageItem> items, LogIndex returned_by) {
+  // Equal records replace each other. The items of a key that wait for a build all get the same
+  // timestamp, but each stands for one version.
+  const bool keeps_equal = returned_by != LogIndex() && FeaturesOf(*state_).whole_builds &&
+                           !GRAPHDB_MUTANT("rule-L5.keeps-equal-items");
   const auto by_time = [](const auto& a, const auto& b) { return a.ts < b.ts; };
   if (!std::is_sorted(items.begin(), items.end(), by_time)) {
     std::stable_sort(items.begin(), items.end(), by_time);
@@ -123,8 +128,8 @@ bool GarbageQueue::Add(std::vector<storage::GarbageItem> items, LogIndex distinc
     }
     std::string value = EncodeRecord(record);
     hashed.append(value);
-    if (distinct_in != LogIndex()) {
-      PutBig64(&hashed, distinct_in.value());
+    if (keeps_equal) {
+      PutBig64(&hashed, returned_by.value());
       PutBig64(&hashed, end);
     }
     const QueuePosition position{items[end - 1].ts.value(),

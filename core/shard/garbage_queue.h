@@ -50,9 +50,9 @@ class GarbageQueue {
                env::KvBatch* batch)
       : shard_(shard), reader_(reader), state_(state), batch_(batch) {}
 
-  // Returns whether the state has changed. It does not for most commits. Equal records replace
-  // each other, unless `distinct_in` is the index of the entry that adds them.
-  bool Add(std::vector<storage::GarbageItem> items, LogIndex distinct_in = {});
+  // Returns whether the state has changed. It does not for most commits. `returned_by` is the index
+  // of the entry if that has taken the items from the queue.
+  bool Add(std::vector<storage::GarbageItem> items, LogIndex returned_by = {});
   // Removes whole records at or below `floor` until they have had at least `items_min` items. An
   // item has the timestamp of its record. It precedes any Add to the same batch.
   absl::StatusOr<std::vector<storage::GarbageItem>> Take(Timestamp floor, size_t items_min);

@@ -14,6 +14,7 @@
 #include "core/base/status_macros.h"
 #include "core/shard/applier.h"
 #include "core/shard/cluster_version.h"
+#include "core/shard/garbage_queue.h"
 #include "core/shard/import_target.h"
 #include "core/shard/live_side.h"
 #include "core/shard/stored_key_sets.h"
@@ -110,6 +111,15 @@ const v1::KeyLoad* FindKeyLoad(const KeyLoads& loads, uint64_t generation) {
 const v1::KeyLoad* FindOpenKeyRun(const v1::IndexState& state) {
   const auto found = absl::c_find_if(state.key_loads(), HasOpenRun);
   return found == state.key_loads().end() ? nullptr : &*found;
+}
+
+absl::Status BeginKeyLoads(const env::KvReader& reader, ShardId shard,
+                           v1::ShardStateRecord* state) {
+  GRAPHDB_ASSIGN_OR_RETURN(const auto sets, StoredKeySets::Load(reader, shard, *state));
+  if (sets.AnyIsBeingBuilt() && !GRAPHDB_MUTANT("rule-X7.walks-after-two-builds")) {
+    ScheduleWalk(/*elements=*/false, state);
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> ApplyAddKeys(const env::KvReader& reader, ShardId shard,

@@ -35,6 +35,9 @@ using KeyLoads = google::protobuf::RepeatedPtrField<v1::KeyLoad>;
 const v1::KeyLoad* FindKeyLoad(const KeyLoads& loads, uint64_t generation);
 const v1::KeyLoad* FindOpenKeyRun(const v1::IndexState& state);
 
+// At the switch to cluster version 11. The sort gives a second version to each key that an
+// unfinished build has written. Those have no items in the queue of garbage, so they need a walk.
+absl::Status BeginKeyLoads(const env::KvReader& reader, ShardId shard, v1::ShardStateRecord* state);
 // Returns false if the entry is refused.
 absl::StatusOr<bool> ApplyAddKeys(const env::KvReader& reader, ShardId shard,
                                   const v1::AddKeys& add, v1::ShardStateRecord* state,
