@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 
 #include "core/shard/shard_state_machine.h"
 #include "core/storage/memory_kv.h"
@@ -25,6 +26,7 @@ class LoneShard {
   void SetListener(std::function<void(const env::KvBatch&)> listener);
 
   const env::KvReader& engine() const { return engine_; }
+  std::unique_ptr<env::KvReader> Snapshot() { return engine_.Snapshot(); }
   v1::ShardStateRecord state() const;
 
  private:

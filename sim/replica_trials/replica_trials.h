@@ -16,6 +16,9 @@ MaybeViolation TryReplicaParts(Random& rng);
 MaybeViolation TryCommits(Random& rng);
 // Imports with unique keys, takeovers, aborts and late copies of their entries (rules M1, M2, X12).
 MaybeViolation TryImportSteps(Random& rng);
+// Sets of unique keys that are built, written, collected and dropped, across an upgrade (rules X7
+// and X15).
+MaybeViolation TryKeySets(Random& rng);
 // Entries of the meta group, some of which come from an outdated state (rules A5, B4 and P4).
 MaybeViolation TryMetaEntries(Random& rng);
 // Attempts and retries of many sessions, while their records expire and move to another shard
