@@ -88,6 +88,7 @@ struct ReadCacheStats {
 // Of the client requests that this node runs. The totals count from its start.
 struct WorkStats {
   uint64_t running = 0;
+  uint64_t running_for_peers = 0;     // of those, the writes that other nodes have forwarded
   uint64_t waiting_for_memory = 0;    // to begin
   uint64_t waiting_to_run_again = 0;  // for memory too, but they hold that of their request
   uint64_t deferred = 0;              // because the workers are overloaded

@@ -176,10 +176,10 @@ WorkStats Gateways::Sum(const std::vector<WorkStats>& parts) const {
   WorkStats sum = parts.front();
   for (size_t i = 1; i < parts.size(); ++i) {
     for (const auto count :
-         {&WorkStats::running, &WorkStats::waiting_for_memory, &WorkStats::waiting_to_run_again,
-          &WorkStats::deferred, &WorkStats::memory_refusals_total, &WorkStats::stopped_total,
-          &WorkStats::slow_total, &WorkStats::forwarded_total, &WorkStats::conflicts_total,
-          &WorkStats::reservations_total, &WorkStats::waiting_for_turn,
+         {&WorkStats::running, &WorkStats::running_for_peers, &WorkStats::waiting_for_memory,
+          &WorkStats::waiting_to_run_again, &WorkStats::deferred, &WorkStats::memory_refusals_total,
+          &WorkStats::stopped_total, &WorkStats::slow_total, &WorkStats::forwarded_total,
+          &WorkStats::conflicts_total, &WorkStats::reservations_total, &WorkStats::waiting_for_turn,
           &WorkStats::waited_for_turn_ns_total, &WorkStats::spilled_total}) {
       sum.*count += parts[i].*count;
     }

@@ -358,6 +358,9 @@ v1::StatementList Registry::Terminate(const std::string& id) {
 WorkStats Registry::Stats() {
   WorkStats stats = totals_;
   stats.running = entries_.size();
+  for (const auto& [number, entry] : entries_) {
+    if (entry->statement.is_forwarded()) ++stats.running_for_peers;
+  }
   stats.waiting_for_memory = waiting_.size();
   stats.waiting_to_run_again = memory_waits_.size();
   stats.deferred = priorities_.deferred.size();

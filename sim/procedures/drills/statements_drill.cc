@@ -97,7 +97,7 @@ class StatementsDrill {
     }
     console_.RunFor(kPromptly);
     if (!console_.ok()) return;
-    const cluster::WorkStats work = Work();
+    const cluster::WorkStats work = OwnWork();
     console_.Expect(
         work.running == 0 && work.waiting_for_memory == 0 && work.memory_bytes == 0 &&
             (!small_budget || (work.memory_budget_bytes == kBudgetBytes &&
@@ -115,6 +115,14 @@ class StatementsDrill {
   cluster::WorkStats Work() {
     const Program* const program = world_.program(gateway_);
     return program == nullptr ? cluster::WorkStats() : program->Server().work;
+  }
+
+  // The other gateways still forward the writes of the workloads, so it waits for a gap in those.
+  cluster::WorkStats OwnWork() {
+    const auto has_none = [this] { return Work().running_for_peers == 0; };
+    console_.Expect(has_none() || console_.RunUntil(kServedWithin, has_none),
+                    "a forwarded write does not end", {.nodes = {gateway_}});
+    return Work();
   }
 
   StreamRef Open(const v1::ClientRequest& request, size_t unread) {
@@ -399,8 +407,10 @@ class StatementsDrill {
     console_.RunFor(kPromptly);
     ExpectListed(*second, request.query().text(), "Waiting for memory");
     console_.Insist(CypherCommand("RETURN 1"), gateway_);
-    console_.ExpectEqual("waiting requests", 1, Work().waiting_for_memory, {.nodes = {gateway_}});
-    console_.ExpectEqual("running requests", 2, Work().running, {.nodes = {gateway_}});
+    const cluster::WorkStats work = Work();
+    console_.ExpectEqual("waiting requests", 1, work.waiting_for_memory, {.nodes = {gateway_}});
+    console_.ExpectEqual("running requests", 2, work.running - work.running_for_peers,
+                         {.nodes = {gateway_}});
     if (gives_up)
       console_.ExpectError(console_.Await(second->last), v1::TIMED_OUT, "while it waited for room");
     first->unread = 0;
