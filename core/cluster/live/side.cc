@@ -255,10 +255,14 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   co_return reply;
 }
 
-// Each entry is small, so that clients' entries get their turn in between. While entries wait for
-// the budget, a call has time for only one. `shard` is as in SideRequest.digest_shard.
+// Each entry is small, so that clients' entries get their turn in between. The whole call is one
+// step of the budget. That admits steps in turn whatever their lengths, so a single entry would get
+// a small part of the time beside a scrub, and would spend most of it waiting for the log.
+// `shard` is as in SideRequest.digest_shard.
 SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t shard) {
-  constexpr int kEntriesMax = 16;
+  constexpr int kEntriesMax = 32;
+  constexpr Duration kCallMax = Duration::Milliseconds(200);
+  const Instant end = context.router.Now() + kCallMax;
   const uint32_t shards = context.options.num_shards;
   if (shard > shards) co_return absl::InvalidArgumentError("no such shard");
   const uint32_t entry_keys = context.background.StepItems(
@@ -273,16 +277,16 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   v1::SideReply reply;
   uint64_t keys = 0;
   for (int entry = 0; entry < kEntriesMax && keys < std::max(step.entries_max(), 1u); ++entry) {
-    GRAPHDB_CO_ASSIGN_OR_RETURN(
-        const ControlReplies replies,
-        co_await context.background.Step(control::Control(context, controls)));
+    GRAPHDB_CO_ASSIGN_OR_RETURN(const ControlReplies replies,
+                                co_await control::Control(context, controls));
     reply = Summarize(context, replies);
     reply.set_digest_is_paced(shard::Features{context.options.newest_version}.background_budget);
     const bool complete = std::all_of(replies.begin(), replies.end(), [](const auto& one) {
       return one.live().digest().complete();
     });
     reply.set_digest_shard(complete && shard != 0 ? (shard + 1) % (shards + 1) : shard);
-    if (reply.refused() || complete || context.background.limited()) break;
+    if (reply.refused() || complete) break;
+    if (context.background.limited() && context.router.Now() >= end) break;
     keys += uint64_t{entry_keys} * replies.size();
   }
   co_return reply;
@@ -412,7 +416,8 @@ SideResult ServeSide(JobRef job, v1::SideRequest request) {
     case v1::SideRequest::kFollowFeed:
       co_return co_await FollowFeed(context, request.follow_feed());
     case v1::SideRequest::kDigest:
-      co_return co_await ExtendDigest(context, request.digest(), request.digest_shard());
+      co_return co_await context.background.Step(
+          ExtendDigest(context, request.digest(), request.digest_shard()));
     case v1::SideRequest::kRaise:
       co_return co_await Raise(context, request.raise());
     case v1::SideRequest::CALL_NOT_SET:
