@@ -417,7 +417,7 @@ std::string FirstSegment(const std::string& folder) {
   std::string first;
   for (const auto& entry : std::filesystem::directory_iterator(folder)) {
     const std::string name = entry.path().filename();
-    if (name == "identity") continue;
+    if (!name.starts_with("raft-")) continue;
     if (first.empty() || name < first) first = name;
   }
   return folder + "/" + first;
@@ -471,6 +471,7 @@ TEST_F(SingleNodeTest, ALogThatLostItsEndOrItsFilesIsDamaged) {
   for (int i = 0; i < 50; ++i) CreateOne(&client);
   cluster->Kill(0);
   const std::string folder = cluster->folder(0) + "/data/raft/log";
+  WriteWholeFile(folder + "/identity.tmp", "");  // the kill may leave one
   std::filesystem::resize_file(FirstSegment(folder), 20480);
   cluster->Start(0);
   EXPECT_EQ(cluster->process(0)->Wait(Duration::Seconds(20)), 1) << cluster->log(0);
