@@ -144,8 +144,10 @@ Driver::StepResult Driver::Step(v1::LiveState state) {
                     StreamOf(state) != nullptr)
       << "a stream runs only between sides that have their roles";
   if (state.paused() || state.phase() == v1::MIGRATION_STOPPED) co_return co_await Idle(state);
-  session_->stream->indexes()->Poll();
   if (state.phase() == v1::MIGRATION_BACKFILLING) co_return co_await Backfill(state);
+  // One sort builds an index after the backfill. Entries that came with each run would lie all over
+  // the index, and compaction would rewrite it again and again.
+  session_->stream->indexes()->Poll();
   co_return co_await Follow(state);
 }
 

@@ -21,6 +21,7 @@ void IndexFollower::Poll() {
     self->error_ = std::string(status.message());
     self->due_ = self->context_.env.clock.Monotonic() +
                  (self->settled() && status.ok() ? kSettledPeriod : kUnsettledPeriod);
+    if (self->settled()) self->was_ever_settled_ = true;
     if (status.ok()) self->compared_at_ = begun;
   });
 }

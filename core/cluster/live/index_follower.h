@@ -21,6 +21,7 @@ class IndexFollower : public std::enable_shared_from_this<IndexFollower> {
 
   // Whether the last comparison left nothing to wait for.
   bool settled() const { return state_ == State::kReady || state_ == State::kUnsupported; }
+  bool was_ever_settled() const { return was_ever_settled_; }
 
   // Starts a comparison if one is due.
   void Poll();
@@ -47,6 +48,7 @@ class IndexFollower : public std::enable_shared_from_this<IndexFollower> {
   State state_ = State::kUnknown;
   v1::SideState primary_;
   std::string error_;  // of the last comparison
+  bool was_ever_settled_ = false;
   bool running_ = false;
   Instant due_;
   std::optional<Instant> compared_at_;  // when the last comparison that has ended began

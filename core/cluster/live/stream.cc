@@ -251,6 +251,10 @@ Task<absl::StatusOr<Stream::Fenced>> Stream::Drain(v1::AssignRole fence) {
 
 Completion<uint64_t> Stream::AwaitFresh() {
   Completion<uint64_t> fresh;
+  if (!indexes_->was_ever_settled()) {
+    fresh.Resolve(0);
+    return fresh;
+  }
   if (GRAPHDB_MUTANT("rule-M5.fresh-round") && complete_at_.has_value()) {
     fresh.Resolve(progress_.through());
     return fresh;

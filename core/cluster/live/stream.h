@@ -61,6 +61,7 @@ class Stream {
   const std::shared_ptr<IndexFollower>& indexes() const { return indexes_; }
 
   // Resolves with a timestamp as in DriverRequest.fresh, or with 0 after LiveOptions::read_wait.
+  // It is 0 at once until the follower has built its indexes, without which a lookup is a scan.
   Completion<uint64_t> AwaitFresh();
   bool HasReaders() const { return !arrived_.empty() || !readers_.empty(); }
 
