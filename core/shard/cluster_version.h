@@ -82,6 +82,7 @@ struct Features {
   // An index and a set of unique keys are each built by one sort (rules X1 and X7).
   bool whole_builds = version >= 11;
   bool dropped_keys = version >= 11;  // compaction removes the keys of a former set (rule X15)
+  bool digest_scans = version >= 11;  // workers compute the digest of a live migration (rule M3)
 };
 
 // Of the state of a shard or of the meta group, in any of its forms.

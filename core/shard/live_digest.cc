@@ -40,7 +40,10 @@ void LiveDigest::Count(absl::string_view key, absl::string_view value, bool add)
 }
 
 absl::Status LiveDigest::NoteWrite(const storage::VersionView& version) {
-  if (!digest_->complete() && version.key >= digest_->cursor()) return absl::OkStatus();
+  const bool counts_all =
+      digest_->complete() ||
+      (digest_->awaits_scan() && !GRAPHDB_MUTANT("rule-M3.digest-counts-during-scan"));
+  if (!counts_all && version.key >= digest_->cursor()) return absl::OkStatus();
   std::optional<storage::Versioned> stored;
   storage::VersionView before{version.key, Timestamp(), true, {}};
   // Most entries list their keys in order.
@@ -98,6 +101,17 @@ absl::Status LiveDigest::Extend(const storage::SlotSet& slots, uint32_t entries_
   digest_->clear_cursor();
   digest_->set_complete(true);
   return absl::OkStatus();
+}
+
+v1::ShardDigest DigestDifference(const v1::ShardDigest& whole, const v1::ShardDigest& part) {
+  Hash128 sum{whole.high(), whole.low()};
+  sum.Subtract({part.high(), part.low()});
+  v1::ShardDigest difference;
+  difference.set_high(sum.high);
+  difference.set_low(sum.low);
+  difference.set_nodes(whole.nodes() - part.nodes());
+  difference.set_relationships(whole.relationships() - part.relationships());
+  return difference;
 }
 
 void AddDigest(const v1::ShardDigest& shard, v1::ShardDigest* sum) {

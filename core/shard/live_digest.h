@@ -8,6 +8,8 @@
 //   1. The digest covers exactly the keys below its cursor. Extend moves the cursor, and every
 //      write is reported to NoteWrite.
 //   2. Versions may be reported in any order and more than once.
+//   3. A digest that awaits a scan has no cursor, and counts every write. It therefore differs from
+//      the true digest by a constant, which any snapshot of any replica shows.
 //
 // Lives for one log entry; `reader` does not show that entry's writes. Deterministic thread only.
 #pragma once
@@ -46,6 +48,9 @@ class LiveDigest {
       newest_;          // of the keys that this entry has written
   std::string hashed_;  // reused by Count
 };
+
+// What has to be added to `part` to get `whole`. The counts wrap around.
+v1::ShardDigest DigestDifference(const v1::ShardDigest& whole, const v1::ShardDigest& part);
 
 // Adds a shard's digest to that of a whole database, which starts out complete.
 void AddDigest(const v1::ShardDigest& shard, v1::ShardDigest* sum);

@@ -256,8 +256,21 @@ absl::StatusOr<bool> LiveSide::Close(const v1::CloseStream& close) {
 
 absl::StatusOr<bool> LiveSide::ExtendDigest(const v1::DigestStep& step) {
   if (step.stream() == 0 || step.stream() != role().stream()) return false;
-  LiveDigest digest(reader_, state_->mutable_live()->mutable_digest());
-  GRAPHDB_RETURN_IF_ERROR(digest.Extend(slots_, step.entries_max()));
+  v1::ShardDigest* const digest = state_->mutable_live()->mutable_digest();
+  if (digest->awaits_scan()) {
+    if (!step.has_missing()) return true;
+    AddDigest(step.missing(), digest);
+    digest->clear_awaits_scan();
+    digest->set_complete(true);
+    return true;
+  }
+  GRAPHDB_RETURN_IF_ERROR(LiveDigest(reader_, digest).Extend(slots_, step.entries_max()));
+  // A backfill needs the cursor.
+  const bool backfills = role().mode() == v1::LIVE_FOLLOWER && state_->live().through() == 0;
+  if (!digest->complete() && !backfills && FeaturesOf(*state_).digest_scans) {
+    digest->Clear();
+    digest->set_awaits_scan(true);
+  }
   return true;
 }
 

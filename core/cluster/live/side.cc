@@ -257,7 +257,8 @@ SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
 
 // Each entry is small, so that clients' entries get their turn in between. The whole call is one
 // step of the budget. That admits steps in turn whatever their lengths, so a single entry would get
-// a small part of the time beside a scrub, and would spend most of it waiting for the log.
+// a small part of the time beside a scrub, and would spend most of it waiting for the log. A shard
+// whose digest awaits a scan reads all keys of the call on a worker, before a single entry.
 // `shard` is as in SideRequest.digest_shard.
 SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t shard) {
   constexpr int kEntriesMax = 32;
@@ -270,6 +271,10 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
   v1::ShardControl control;
   *control.mutable_digest_step() = step;
   control.mutable_digest_step()->set_entries_max(entry_keys);
+  if (context.router.features().digest_scans) {
+    control.mutable_digest_step()->set_scan_keys_max(
+        std::min(step.entries_max(), context.options.live.digest_keys * kEntriesMax));
+  }
   control::ShardControls controls;
   for (uint16_t number = 0; number < static_cast<uint16_t>(shards); ++number) {
     if (shard == 0 || shard == number + 1u) controls.emplace_back(ShardId(number), control);
@@ -285,7 +290,8 @@ SideResult ExtendDigest(const Context& context, v1::DigestStep step, uint32_t sh
       return one.live().digest().complete();
     });
     reply.set_digest_shard(complete && shard != 0 ? (shard + 1) % (shards + 1) : shard);
-    if (reply.refused() || complete) break;
+    const auto scans = [](const auto& one) { return one.live().digest().awaits_scan(); };
+    if (reply.refused() || complete || std::ranges::any_of(replies, scans)) break;
     if (context.background.limited() && context.router.Now() >= end) break;
     keys += uint64_t{entry_keys} * replies.size();
   }

@@ -11,6 +11,7 @@
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
 #include "core/cluster/replica/copy_answers.h"
+#include "core/cluster/replica/damage.h"
 #include "core/cluster/topology/placement.h"
 #include "core/cypher/api/fragment.h"
 #include "core/env/loop_ref.h"
@@ -111,7 +112,8 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       budget_(shared.budget),
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
       leader_(LeaderOptions(options, env, group.group(), shared, router), env.kv, shared.cache),
-      key_dropper_(env.kv, group.group()) {}
+      key_dropper_(env.kv, group.group()),
+      digest_scanner_(env, group.group()) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const v1::MetaStateView* const meta = router_.KnownMeta();
@@ -131,6 +133,32 @@ void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witne
     AddClockLag(hold_clock_.LagMs(env_.clock.Monotonic()), request.mutable_control());
     RefuseHoldInBackfill(leader_.state(), request.mutable_control());
   }
+  if (request.control().has_digest_step() && leader_.leading()) {
+    return SubmitAfterScan(std::move(request), std::move(reply));
+  }
+  Submit(std::move(request), std::move(reply), witness);
+}
+
+void ShardHost::SubmitAfterScan(v1::ShardRequest request, Reply reply) {
+  const v1::DigestStep step = request.control().digest_step();
+  auto submit = [this, request = std::move(request),
+                 reply = std::move(reply)](DigestScanner::Result missing) mutable {
+    if (!missing.ok()) {
+      group_.NoteContradiction(DamageError({OwnNodeName(options_)}, missing.status().message()));
+      v1::ShardResponse response;
+      response.set_status(v1::SHARD_BUSY);  // the next leader may be intact
+      response.set_message(std::string(missing.status().message()));
+      return reply(std::move(response));
+    }
+    if (missing->has_value()) {
+      *request.mutable_control()->mutable_digest_step()->mutable_missing() = **std::move(missing);
+    }
+    Submit(std::move(request), std::move(reply), {});
+  };
+  digest_scanner_.Step(step, leader_.state().slots, std::move(submit));
+}
+
+void ShardHost::Submit(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const uint64_t id = ++last_request_;
   replies_.Insert(id, WithCopyChecks(options_, env_, group_, request, std::move(reply)));
   const std::optional<LogIndex> read_index =
@@ -164,6 +192,7 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
   }
   Build();
   key_dropper_.Tick();
+  digest_scanner_.Tick();
   const std::optional<uint64_t> reading =
       hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
   if (!reading.has_value() || advancing_hold_clock_) return;
@@ -359,6 +388,7 @@ void ShardHost::ReadFailed(raft::ReadId id) {
 absl::Status ShardHost::Restored() {
   parts_.Drop(group_.group());
   key_dropper_.Reset();
+  digest_scanner_.Tick();
   cache_.Clear();
   if (!GRAPHDB_MUTANT("storage.nodes-survive-install")) nodes_.Clear();
   return CheckShardVersion(options_, group_.group(), env_.kv);

@@ -19,6 +19,7 @@
 #include "absl/functional/any_invocable.h"
 #include "core/base/lookup_map.h"
 #include "core/cluster/replica/background_budget.h"
+#include "core/cluster/replica/digest_scanner.h"
 #include "core/cluster/replica/group_host.h"
 #include "core/cluster/replica/hold_clock.h"
 #include "core/cluster/replica/index_parts.h"
@@ -79,6 +80,9 @@ class ShardHost final : public StateMachine {
   size_t unanswered() const { return replies_.size(); }
 
  private:
+  // Passes a request to the actor.
+  void Submit(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness);
+  void SubmitAfterScan(v1::ShardRequest request, Reply reply);
   // Starts to build the shard's indexes and counts, unless that is under way or not needed.
   void Build();
   Task<void> RunBuildSteps();
@@ -113,6 +117,7 @@ class ShardHost final : public StateMachine {
   txn::ShardLeader leader_;
   HoldClock hold_clock_;
   KeyDropper key_dropper_;
+  DigestScanner digest_scanner_;
   bool advancing_hold_clock_ = false;
   bool following_schema_ = false;
   bool building_ = false;

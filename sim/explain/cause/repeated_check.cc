@@ -128,7 +128,9 @@ std::optional<std::pair<Hash128, Hash128>> DigestsOf(const env::KvReader& store,
   const auto state = shard::GetRecord<v1::ShardStateRecord>(store, "state", shard::StateKey(shard));
   if (!state.ok() || !state->has_value()) return std::nullopt;
   const v1::LiveShard& live = (*state)->live();
-  if (!live.has_digest() || live.role().abandoned()) return std::nullopt;
+  if (!live.has_digest() || live.digest().awaits_scan() || live.role().abandoned()) {
+    return std::nullopt;
+  }
   const shard::ShardMap map = shard::ShardMap::Equal(shards);
   Hash128 sum;
   for (const Tag tag : {Tag::kEdge, Tag::kNode, Tag::kRelationship}) {

@@ -295,7 +295,12 @@ class EntryTrial {
     v1::DigestStep& step = *Next().mutable_control()->mutable_digest_step();
     step.set_stream(AnyStream());
     step.set_entries_max(static_cast<uint32_t>(1 + rng_.Below(kNodes)));
-    ApplyControl(role().stream() != 0 && step.stream() == role().stream());
+    if (missing_.has_value() && rng_.Chance(1, 2)) *step.mutable_missing() = *missing_;
+    const bool accepted = role().stream() != 0 && step.stream() == role().stream();
+    const bool ends_scan = accepted && step.has_missing();
+    ApplyControl(accepted);
+    if (!ends_scan) return;
+    Expect("the digest", "complete", stored_.live().digest().complete() ? "complete" : "partial");
   }
 
   void Copy() {
@@ -395,7 +400,7 @@ class EntryTrial {
     size_t count = 0;
     for (const auto it = engine_.Iterate(keys.begin, keys.end); it->Valid(); it->Next()) ++count;
     Expect("the number of versions", versions_.size(), count);
-    const v1::ShardDigest& found = stored_.live().digest();
+    v1::ShardDigest found = stored_.live().digest();
     v1::ShardDigest expected;
     expected.set_cursor(found.cursor());
     expected.set_complete(found.complete());
@@ -404,8 +409,14 @@ class EntryTrial {
     for (auto newest = versions_.rbegin(); newest != versions_.rend(); ++newest) {
       if (std::exchange(last, newest->node) == newest->node) continue;
       const std::string key = newest->key();
-      if (!found.complete() && key >= found.cursor()) continue;
+      if (!found.complete() && !found.awaits_scan() && key >= found.cursor()) continue;
       digest.NoteOnlyVersion({key, Timestamp(newest->ts), newest->deleted(), newest->value()});
+    }
+    if (!found.awaits_scan()) missing_.reset();
+    if (found.awaits_scan()) {
+      if (!missing_.has_value()) missing_ = expected;  // the wait begins with an empty digest
+      shard::AddDigest(*missing_, &found);
+      found.clear_awaits_scan();
     }
     if (with_digest) ExpectSame("the digest", expected, found);
   }
@@ -433,6 +444,7 @@ class EntryTrial {
   }
 
   Random& rng_;
+  std::optional<v1::ShardDigest> missing_;  // from the digest, while it awaits a scan
   const shard::ShardStateMachine machine_{kShard};
   storage::MemoryKv engine_;
   HoldWatch watch_;

@@ -303,6 +303,7 @@ void MigrationWatch::CheckDigest(Side side, ShardId shard) {
   // Leaving a migration removes versions, and then the digest.
   if (!live.has_digest() || live.role().abandoned()) return;
   const v1::ShardDigest& digest = live.digest();
+  if (digest.awaits_scan()) return;  // any error remains when it is complete
   CommittedState::Content content;
   committed(side).AddContent(shard, kMaxTimestamp, &content);
   Hash128 sum;
