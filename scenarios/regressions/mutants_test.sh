@@ -2,6 +2,7 @@
 # Goal: each scenario still meets its bug. Method: with the mutant that its
 # head names (`# mutant: ID`) one of the first 40 seeds has to fail, or one of
 # the first N if it also says `# mutant-seeds: N`, or one of a range `A..B`.
+# That seed has to pass without the mutant, or it would prove nothing.
 set -u
 sim=$1
 shift
@@ -20,8 +21,14 @@ for path in "$@"; do
     echo "$path: $mutant wasn't found:"
     tail -n 8 <<<"$output"
     status=1
-  else
-    grep -m 1 'verdict: FAILED' <<<"$output"
+    continue
+  fi
+  grep -m 1 'verdict: FAILED' <<<"$output"
+  seed=$(sed -n 's/^seed \([0-9]*\): verdict: FAILED.*/\1/p' <<<"$output" | head -n 1)
+  if ! output=$("$sim" run --scenario "$path" --seed "$seed" --log none 2>&1); then
+    echo "$path: seed '$seed' also fails without $mutant:"
+    tail -n 8 <<<"$output"
+    status=1
   fi
 done
 [ "$named" -gt 0 ] || { echo "no file names a mutant"; status=1; }

@@ -107,9 +107,7 @@ class Repairer {
   }
 
   // A node gets no replica even during a silence that is still too short to be an outage.
-  bool MayBeDown(NodeId node) const {
-    return silence_(node) > Duration() && !GRAPHDB_MUTANT("rule-H3.not-to-silent");
-  }
+  bool MayBeDown(NodeId node) const { return silence_(node) > Duration(); }
 
   bool IsMissing(uint32_t node) const { return absl::c_linear_search(missing_, NodeId(node)); }
 

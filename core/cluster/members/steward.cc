@@ -3,12 +3,28 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/cover.h"
+#include "core/base/mutant.h"
 #include "core/cluster/members/self_repair.h"
 #include "core/cluster/topology/placement.h"
 
 namespace graphdb::cluster {
+namespace {
+
+// The nodes that `next` gives a shard which they do not have in `now`.
+std::set<NodeId> ReceiversOf(const v1::Topology& now, const v1::Topology& next) {
+  std::set<NodeId> receivers;
+  for (int shard = 0; shard < next.shards_size(); ++shard) {
+    for (const uint32_t node : next.shards(shard).nodes()) {
+      if (!absl::c_linear_search(now.shards(shard).nodes(), node)) receivers.insert(NodeId(node));
+    }
+  }
+  return receivers;
+}
+
+}  // namespace
 
 void Steward::Admit(NodeId node, StoreId store) {
   if (store == StoreId() || !admitting_.insert(node).second) return;
@@ -80,13 +96,30 @@ void Steward::Tick() {
 }
 
 void Steward::Repair() {
+  if (asks_receivers_) return;
   RepairStep step =
       NextRepairStep(groups_.meta(), [this](NodeId node) { return outages_.SilenceOf(node); });
   if (std::exchange(last_note_, step.note) != step.note && !step.note.empty()) {
     env_.log.Log(env::LogLevel::kWarning, "cluster",
                  step.next.has_value() ? step.note : "automatic repair waits: " + step.note);
   }
-  if (step.next.has_value()) Offer(*std::move(step.next));
+  if (!step.next.has_value()) return;
+  asks_receivers_ = true;
+  Spawn(OfferIfReceiversAnswer(*std::move(step.next)), [this] { asks_receivers_ = false; });
+}
+
+// A delayed message makes a dead node seem alive for a moment, but it cannot answer (rule H3).
+Task<void> Steward::OfferIfReceiversAnswer(v1::Topology next) {
+  const std::set<NodeId> receivers = ReceiversOf(groups_.meta().topology(), next);
+  v1::NodeRequest request;
+  request.mutable_status();
+  for (const NodeId node : receivers) {
+    if (node == options_.self || GRAPHDB_MUTANT("rule-H3.not-to-silent")) continue;
+    const CallResult answer =
+        co_await router_.ProbeNode(node, request.SerializeAsString(), kReceiverAnswersWithin);
+    if (!answer.ok() || !answer->status.ok()) co_return;
+  }
+  if (groups_.LeadsMeta()) Offer(std::move(next));
 }
 
 void Steward::ChangeZone(NodeId node, StoreId store, const std::string& zone) {

@@ -47,11 +47,13 @@ class Steward {
  private:
   static constexpr Duration kDismissEvery = Duration::Milliseconds(250);
   static constexpr Duration kOriginalSilentFor = Duration::Seconds(1);
+  static constexpr Duration kReceiverAnswersWithin = Duration::Milliseconds(800);
 
   Task<void> RecordAndAdmit(NodeId node, StoreId store);
   void ConfirmKey(NodeId node, StoreId store, uint64_t key_epoch);
   void ChangeZone(NodeId node, StoreId store, const std::string& zone);
   void Repair();
+  Task<void> OfferIfReceiversAnswer(v1::Topology next);
   void Offer(v1::Topology next);
   void ChangeAddresses(NodeId node, const v1::Member& addresses);
 
@@ -63,6 +65,7 @@ class Steward {
   GroupTable& groups_;
   const OutageWatch& outages_;
   std::string last_note_;  // that was logged
+  bool asks_receivers_ = false;
   std::set<NodeId> admitting_;
   std::map<NodeId, Instant> dismissed_;
   std::map<NodeId, Instant> heard_unmoved_;  // when a process without new addresses last spoke
