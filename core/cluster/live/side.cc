@@ -209,6 +209,8 @@ absl::StatusOr<std::vector<v1::ApplyCopy>> ByShard(const Context& context, v1::A
 
 SideResult Apply(const Context& context, v1::ApplyCopy copy, bool every_shard) {
   if (copy.through() > kTimestampMax) co_return absl::InvalidArgumentError("through is too large");
+  // These are the writes of the primary's clients. Builds here must not make the stream lag.
+  if (copy.through() != 0 && !copy.versions().empty()) context.background.NoteRequests(1);
   // A shard finds the value that a tombstone replaces among what it has applied before (rule B8).
   // A backfill, which has no `through`, brings no tombstones.
   const bool in_order = copy.through() != 0 && !GRAPHDB_MUTANT("rule-B8.parts-in-order");
