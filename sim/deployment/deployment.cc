@@ -13,12 +13,15 @@
 #include "sim/oracles/former_keys.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/intents.h"
+#include "sim/oracles/quiet_engine.h"
 #include "sim/oracles/stored_versions.h"
 
 namespace graphdb::sim {
 namespace {
 
 constexpr Duration kPoll = Duration::Milliseconds(20);
+// The transfer of a shard waits for a silent receiver for a minute, on a clock that may be slow.
+constexpr Duration kSnapshotIdleMax = Duration::Seconds(90);
 
 ActorId AsSource(ActorId actor) {
   return IsNodeActor(actor) ? SourceActor(NodeOf(actor).value()) : actor;
@@ -140,6 +143,26 @@ bool Deployment::HasPendingWork(Side side) {
   }
   filters_awaited_since_.erase(side);
   return false;
+}
+
+bool Deployment::CheckSnapshotsAreUsed(Side side) {
+  const Duration since = now();
+  const World& nodes = world(side);
+  for (uint32_t n = 0; forms_cluster_ && n < nodes.options().nodes; ++n) {
+    const NodeId node(n);
+    const auto has_no_idle_one = [&] {
+      if (!Counts(side, node) || nodes.engine(node) == nullptr) return true;
+      const std::optional<Duration> last_use = QuietEngine(nodes, node).IdlestSnapshot();
+      return !last_use.has_value() || *last_use > since;
+    };
+    if (has_no_idle_one() || WaitFor(kSnapshotIdleMax, has_no_idle_one) != Waited::kTooLong)
+      continue;
+    return Check(side,
+                 Mismatch("leaks", NodeName(node) + ": a snapshot of the engine",
+                          "that it is read or released",
+                          "neither within " + DurationText(kSnapshotIdleMax), {.nodes = {node}}));
+  }
+  return !ended();
 }
 
 bool Deployment::CheckEngines(Side side) {

@@ -80,6 +80,9 @@ class Deployment final : public PresentRun {
   // The same for replicas that have settled and have no pending work. It skips the nodes that do
   // not count.
   bool CheckEngines(Side side);
+  // Steps until each open snapshot of an engine has been read again or released. A forgotten one
+  // would keep compaction from removing anything that it can see.
+  bool CheckSnapshotsAreUsed(Side side);
   // Whether a build has an open part, which holds collection back, or a node has yet to renew the
   // filters of its engine. The latter counts only for a few ticks.
   bool HasPendingWork(Side side);

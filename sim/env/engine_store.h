@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -86,6 +87,9 @@ class SimEngine : public env::KvEngine {
   virtual bool met_damage() const { return false; }
   // Whether it was written to although it had been Stalled since an earlier event.
   virtual bool written_while_stalled() const { return false; }
+  // When the open snapshot that has been idle for longest was taken or last read. Unset if there is
+  // none, or if the engine does not track them.
+  virtual std::optional<Duration> IdlestSnapshot() const { return std::nullopt; }
   // A load is one batch here.
   std::unique_ptr<env::SortedLoad> NewLoad() override { return std::make_unique<BatchLoad>(); }
   void Ingest(ShardId shard, LogIndex index, std::unique_ptr<env::SortedLoad> load,

@@ -179,10 +179,14 @@ class Iterator : public env::KvIterator {
 
 class SnapshotReader : public env::KvReader {
  public:
-  SnapshotReader(std::shared_ptr<VersionedMap> versions, uint64_t sequence, EngineReads& reads)
-      : pinned_(std::move(versions), sequence), reads_(reads) {}
+  SnapshotReader(std::shared_ptr<VersionedMap> versions, uint64_t sequence, EngineReads& reads,
+                 const EventLoop& loop)
+      : pinned_(std::move(versions), sequence), reads_(reads), loop_(loop) {}
+
+  std::weak_ptr<const Duration> last_use() const { return last_use_; }
 
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override {
+    *last_use_ = loop_.now();
     GRAPHDB_RETURN_IF_ERROR(reads_.Begin(key));
     const std::string* value = pinned_.map().Get(key, pinned_.sequence());
     if (value == nullptr) return std::optional<std::string>();
@@ -190,12 +194,15 @@ class SnapshotReader : public env::KvReader {
   }
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override {
+    *last_use_ = loop_.now();
     return std::make_unique<Iterator>(pinned_.versions(), pinned_.sequence(), reads_, lower, upper);
   }
 
  private:
   const Pinned pinned_;
   EngineReads& reads_;
+  const EventLoop& loop_;
+  const std::shared_ptr<Duration> last_use_ = std::make_shared<Duration>(loop_.now());
 };
 
 }  // namespace
@@ -304,7 +311,19 @@ absl::Status SimKv::Write(ShardId shard, LogIndex index, env::KvBatch batch) {
 }
 
 std::unique_ptr<env::KvReader> SimKv::Snapshot() {
-  return std::make_unique<SnapshotReader>(state_.versions_, state_.versions_->last(), *reads_);
+  auto snapshot = std::make_unique<SnapshotReader>(state_.versions_, state_.versions_->last(),
+                                                   *reads_, scheduler_.loop());
+  std::erase_if(snapshot_uses_, [](const auto& use) { return use.expired(); });
+  snapshot_uses_.push_back(snapshot->last_use());
+  return snapshot;
+}
+
+std::optional<Duration> SimKv::IdlestSnapshot() const {
+  std::optional<Duration> idlest;
+  for (const auto& one : snapshot_uses_) {
+    if (const auto use = one.lock()) idlest = std::min(idlest.value_or(*use), *use);
+  }
+  return idlest;
 }
 
 absl::StatusOr<std::optional<std::string>> SimKv::Get(absl::string_view key) const {

@@ -90,6 +90,7 @@ class SimKv final : public SimEngine {
   bool Stalled() const override { return stalled_; }
   bool AvoidDisk(bool avoid) const override { return reads_->AvoidDisk(avoid); }
   bool written_while_stalled() const override { return written_while_stalled_; }
+  std::optional<Duration> IdlestSnapshot() const override;
   absl::StatusOr<std::optional<std::string>> Get(absl::string_view key) const override;
   std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                            absl::string_view upper) const override;
@@ -109,6 +110,7 @@ class SimKv final : public SimEngine {
   Random random_;
   const KvFaults& faults_;
   const std::unique_ptr<EngineReads> reads_;
+  std::vector<std::weak_ptr<const Duration>> snapshot_uses_;  // expire with their snapshots
   env::DurableTokens tokens_;
   DurableListener listener_;
   absl::Status sticky_;

@@ -3,6 +3,8 @@
 // Deterministic thread only.
 #pragma once
 
+#include <optional>
+
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
@@ -15,6 +17,7 @@ class QuietEngine {
   }
   ~QuietEngine() { engine_.SetWatching(false); }
   bool MayDrop(absl::string_view key) const { return engine_.MayDrop(key); }
+  std::optional<Duration> IdlestSnapshot() const { return engine_.IdlestSnapshot(); }
   const env::KvReader& operator*() const { return engine_; }
 
  private:

@@ -5,6 +5,7 @@ namespace graphdb::sim {
 MaybeViolation TryReplicaParts(Random& rng) {
   constexpr int kRounds = 2;
   constexpr int kKeySetRounds = 6;
+  constexpr int kDigestRounds = 6;
   for (int round = 0; round < kRounds; ++round) {
     for (const auto trial : {&TryCommits, &TryImportSteps, &TryMetaEntries, &TryRetries,
                              &TryShortLists, &TryClockSteps, &TrySnapshotTurns}) {
@@ -13,6 +14,9 @@ MaybeViolation TryReplicaParts(Random& rng) {
   }
   for (int round = 0; round < kKeySetRounds; ++round) {
     if (auto violation = TryKeySets(rng)) return violation;
+  }
+  for (int round = 0; round < kDigestRounds; ++round) {
+    if (auto violation = TryDigestScans(rng)) return violation;
   }
   return std::nullopt;
 }

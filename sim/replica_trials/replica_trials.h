@@ -14,6 +14,9 @@ MaybeViolation TryReplicaParts(Random& rng);
 
 // Commits on up to three shards, under lost and late requests, janitors and floors (rules T2, T6).
 MaybeViolation TryCommits(Random& rng);
+// The scan for the digest of a live migration, under overlapping steps, new streams, Raft snapshots
+// and damage (rule M3).
+MaybeViolation TryDigestScans(Random& rng);
 // Imports with unique keys, takeovers, aborts and late copies of their entries (rules M1, M2, X12).
 MaybeViolation TryImportSteps(Random& rng);
 // Sets of unique keys that are built, written, collected and dropped, across an upgrade (rules X7

@@ -89,7 +89,8 @@ bool ClusterLife::Perform() {
 }
 
 bool ClusterLife::Check() {
-  return ComesToRest() && NoMistakenMember() && deployment_.CheckEngines(Side::kCluster);
+  return ComesToRest() && NoMistakenMember() && deployment_.CheckEngines(Side::kCluster) &&
+         deployment_.CheckSnapshotsAreUsed(Side::kCluster);
 }
 
 bool ClusterLife::ComesToRest() {

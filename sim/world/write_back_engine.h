@@ -63,6 +63,7 @@ class WriteBackEngine final : public SimEngine {
   bool flushing() const override { return engine_->flushing(); }
   void SetWatching(bool watching) const override { engine_->SetWatching(watching); }
   bool met_damage() const override { return engine_->met_damage(); }
+  std::optional<Duration> IdlestSnapshot() const override { return engine_->IdlestSnapshot(); }
   // A drain may happen during a stall, because the table's size is bounded.
   bool written_while_stalled() const override { return written_while_stalled_; }
 

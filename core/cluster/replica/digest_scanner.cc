@@ -4,7 +4,6 @@
 
 #include "core/base/cover.h"
 #include "core/cluster/replica/applied_record.h"
-#include "core/env/workers.h"
 #include "core/shard/live_digest.h"
 #include "core/shard/records.h"
 
@@ -22,9 +21,9 @@ struct DigestScanner::Scan {
 
 std::optional<v1::ShardDigest> DigestScanner::Awaiting(uint64_t stream) const {
   // There is no such record while a Raft snapshot replaces the shard's keys.
-  if (!ReadApplied(env_.kv, shard_).value_or(std::nullopt).has_value()) return std::nullopt;
+  if (!ReadApplied(kv_, shard_).value_or(std::nullopt).has_value()) return std::nullopt;
   const auto state =
-      shard::GetRecord<v1::ShardStateRecord>(env_.kv, "shard state", shard::StateKey(shard_))
+      shard::GetRecord<v1::ShardStateRecord>(kv_, "shard state", shard::StateKey(shard_))
           .value_or(std::nullopt);
   if (!state.has_value() || state->live().role().stream() != stream) return std::nullopt;
   if (!state->live().digest().awaits_scan()) return std::nullopt;
@@ -35,7 +34,7 @@ void DigestScanner::Step(const v1::DigestStep& step, const storage::SlotSet& slo
   std::optional<v1::ShardDigest> maintained = Awaiting(step.stream());
   if (!maintained.has_value()) return done(std::nullopt);
   if (scan_ == nullptr || scan_->stream != step.stream()) {
-    scan_ = std::make_shared<Scan>(step.stream(), env_.kv.Snapshot(), *std::move(maintained));
+    scan_ = std::make_shared<Scan>(step.stream(), kv_.Snapshot(), *std::move(maintained));
   }
   if (std::exchange(scan_->running, true)) return done(std::nullopt);
   auto work = [scan = scan_, slots, keys = step.scan_keys_max()] {
@@ -51,9 +50,9 @@ void DigestScanner::Step(const v1::DigestStep& step, const storage::SlotSet& slo
     GRAPHDB_COVER("live.digest_scanned");
     done(shard::DigestDifference(scan->scanned, scan->maintained));
   };
-  if (env_.workers != nullptr) {
-    return env_.workers->Run(env::Workers::Lane::kBackground, "live.digest", std::move(work),
-                             std::move(finish));
+  if (workers_ != nullptr) {
+    return workers_->Run(env::Workers::Lane::kBackground, "live.digest", std::move(work),
+                         std::move(finish));
   }
   work();
   finish();

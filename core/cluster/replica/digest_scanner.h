@@ -15,7 +15,8 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
-#include "core/env/env.h"
+#include "core/env/kv_engine.h"
+#include "core/env/workers.h"
 #include "core/storage/slots.h"
 #include "proto/shard.pb.h"
 
@@ -27,7 +28,9 @@ class DigestScanner {
   using Result = absl::StatusOr<std::optional<v1::ShardDigest>>;
   using Done = absl::AnyInvocable<void(Result)>;
 
-  DigestScanner(env::Env& env, ShardId shard) : env_(env), shard_(shard) {}
+  // `workers` may be null, as in env::Env.
+  DigestScanner(env::KvEngine& kv, env::Workers* workers, ShardId shard)
+      : kv_(kv), workers_(workers), shard_(shard) {}
 
   // `done` runs at once if the digest awaits no scan for this stream, or if a step is under way.
   void Step(const v1::DigestStep& step, const storage::SlotSet& slots, Done done);
@@ -40,7 +43,8 @@ class DigestScanner {
   // The digest of `stream` in the engine, if it awaits a scan.
   std::optional<v1::ShardDigest> Awaiting(uint64_t stream) const;
 
-  env::Env& env_;
+  env::KvEngine& kv_;
+  env::Workers* const workers_;
   const ShardId shard_;
   std::shared_ptr<Scan> scan_;
 };

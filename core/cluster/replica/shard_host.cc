@@ -113,7 +113,7 @@ ShardHost::ShardHost(const NodeOptions& options, env::Env& env, GroupHost& group
       machine_(group.group(), options.tuning.shard_pages, options.newest_version),
       leader_(LeaderOptions(options, env, group.group(), shared, router), env.kv, shared.cache),
       key_dropper_(env.kv, group.group()),
-      digest_scanner_(env, group.group()) {}
+      digest_scanner_(env.kv, env.workers, group.group()) {}
 
 void ShardHost::Serve(v1::ShardRequest&& request, Reply reply, const raft::Witness& witness) {
   const v1::MetaStateView* const meta = router_.KnownMeta();
@@ -192,7 +192,7 @@ void ShardHost::Tick(uint32_t cluster_version, const v1::Schema& schema) {
   }
   Build();
   key_dropper_.Tick();
-  digest_scanner_.Tick();
+  if (!GRAPHDB_MUTANT("rule-M3.scan-releases-snapshot")) digest_scanner_.Tick();
   const std::optional<uint64_t> reading =
       hold_clock_.Tick(leader_.leading() ? &leader_.state() : nullptr, env_.clock.Monotonic());
   if (!reading.has_value() || advancing_hold_clock_) return;

@@ -8,9 +8,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/coding.h"
-#include "core/base/hash128.h"
-#include "core/graph/element_digest.h"
 #include "core/shard/records.h"
 #include "core/shard/shard_map.h"
 #include "core/storage/memory_kv.h"
@@ -19,6 +16,7 @@
 #include "sim/explain/cause/analyses.h"
 #include "sim/explain/cause/versions.h"
 #include "sim/explain/cause/wording.h"
+#include "sim/oracles/digest_model.h"
 #include "sim/oracles/index_check.h"
 #include "sim/oracles/key_elements.h"
 #include "sim/oracles/key_text.h"
@@ -123,8 +121,8 @@ std::optional<Diagnosis> BisectUniqueKeys(const Case& c, Db db) {
 }
 
 // The maintained digest of a shard and that of its keys, if it maintains one.
-std::optional<std::pair<Hash128, Hash128>> DigestsOf(const env::KvReader& store, ShardId shard,
-                                                     uint32_t shards) {
+std::optional<std::pair<std::string, std::string>> DigestsOf(const env::KvReader& store,
+                                                             ShardId shard, uint32_t shards) {
   const auto state = shard::GetRecord<v1::ShardStateRecord>(store, "state", shard::StateKey(shard));
   if (!state.ok() || !state->has_value()) return std::nullopt;
   const v1::LiveShard& live = (*state)->live();
@@ -132,7 +130,7 @@ std::optional<std::pair<Hash128, Hash128>> DigestsOf(const env::KvReader& store,
     return std::nullopt;
   }
   const shard::ShardMap map = shard::ShardMap::Equal(shards);
-  Hash128 sum;
+  v1::ShardDigest sum;
   for (const Tag tag : {Tag::kEdge, Tag::kNode, Tag::kRelationship}) {
     const storage::KeyRange range = storage::LogicalRange(tag, map.Entry(shard).slots.at(0));
     std::string last;
@@ -143,13 +141,10 @@ std::optional<std::pair<Hash128, Hash128>> DigestsOf(const env::KvReader& store,
       if (std::exchange(last, std::string(key)) == key) continue;
       if (!live.digest().complete() && key >= live.digest().cursor()) break;
       if (storage::IsTombstone(key, it->value()).value_or(true)) continue;
-      std::string bytes;
-      PutBytes(&bytes, key);
-      absl::StrAppend(&bytes, it->value().substr(1));
-      sum.Add(KeyedHash128(graph::kDefaultDigestKey, bytes));
+      AddToDigest(key, it->value().substr(1), &sum);
     }
   }
-  return std::pair(Hash128{live.digest().high(), live.digest().low()}, sum);
+  return std::pair(DigestText(live.digest()), DigestText(sum));
 }
 
 std::optional<Diagnosis> BisectDigest(const Case& c, Db db) {
@@ -160,10 +155,10 @@ std::optional<Diagnosis> BisectDigest(const Case& c, Db db) {
       const ShardId shard(static_cast<uint16_t>(number));
       const auto digests = DigestsOf(store, shard, journal.shards(db));
       if (!digests || digests->first == digests->second) continue;
-      if (!named && absl::StrContains(c.result.message, digests->first.ToHex())) named = shard;
+      if (!named && absl::StrContains(c.result.message, digests->first)) named = shard;
       if (shard != named) continue;
-      return absl::StrCat("the shard maintains the digest ", digests->first.ToHex(),
-                          ", but its keys give ", digests->second.ToHex());
+      return absl::StrCat("the shard maintains the digest ", digests->first, ", but its keys give ",
+                          digests->second);
     }
     return "";
   });

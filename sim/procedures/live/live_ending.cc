@@ -93,7 +93,9 @@ bool Ending::Check() {
   if (!CheckDefinitionsOfPrimary(parts_, graph)) return false;
   watch_.CheckDigests();
   return CheckGraph(watch_.primary(), graph) && CheckDelta(graph) &&
-         deployment_.CheckReplicas(Side::kSource) && deployment_.CheckReplicas(Side::kCluster);
+         deployment_.CheckReplicas(Side::kSource) && deployment_.CheckReplicas(Side::kCluster) &&
+         deployment_.CheckSnapshotsAreUsed(Side::kSource) &&
+         deployment_.CheckSnapshotsAreUsed(Side::kCluster);
 }
 
 bool Ending::StopClients() {

@@ -7,11 +7,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/base/coding.h"
-#include "core/base/hash128.h"
-#include "core/graph/element_digest.h"
 #include "core/storage/element_keys.h"
 #include "core/storage/mvcc.h"
+#include "sim/oracles/digest_model.h"
 #include "sim/oracles/key_elements.h"
 #include "sim/procedures/live/event_rules.h"
 
@@ -306,21 +304,18 @@ void MigrationWatch::CheckDigest(Side side, ShardId shard) {
   if (digest.awaits_scan()) return;  // any error remains when it is complete
   CommittedState::Content content;
   committed(side).AddContent(shard, kMaxTimestamp, &content);
-  Hash128 sum;
+  v1::ShardDigest computed;
   for (const auto& [key, value] : content) {
     if (!digest.complete() && key >= digest.cursor()) break;
-    std::string bytes;
-    PutBytes(&bytes, key);
-    absl::StrAppend(&bytes, value);
-    sum.Add(KeyedHash128(graph::kDefaultDigestKey, bytes));
+    AddToDigest(key, value, &computed);
   }
-  const Hash128 maintained{digest.high(), digest.low()};
-  if (sum == maintained) return;
-  deployment_.Fail(
-      Violation{"digest",
-                absl::StrCat(NameOf(side, shard), " maintains the digest ", maintained.ToHex(),
-                             ", but its keys have the digest ", sum.ToHex()),
-                WithValues(sum.ToHex(), maintained.ToHex(), ClueOf(side, shard))});
+  const std::string expected = DigestText(computed);
+  const std::string maintained = DigestText(digest);
+  if (expected == maintained) return;
+  deployment_.Fail(Violation{"digest",
+                             absl::StrCat(NameOf(side, shard), " maintains the digest ", maintained,
+                                          ", but its keys have the digest ", expected),
+                             WithValues(expected, maintained, ClueOf(side, shard))});
 }
 
 }  // namespace graphdb::sim

@@ -215,6 +215,8 @@ void TryFollowingIndexes(Random& rng, Findings& findings) {
   findings.Whether("a switch may begin", ready, check.passed());
   findings.Whether("there is nothing to wait for", ready || (kind != kBuilding && kind != kDeposed),
                    stream.indexes()->settled());
+  findings.Whether("a shifted read is left to the primary at once", !stream.indexes()->settled(),
+                   stream.AwaitFresh().resolved());
   for (const v1::ShardControlReply& shard : follower.shards) {
     findings.Equal("the definitions", has_any && kind <= kBuilding ? "text " : "",
                    NamesIn(shard.schema()));

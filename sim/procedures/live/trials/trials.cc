@@ -37,6 +37,7 @@ constexpr Trial kTrials[] = {
     {&TryDefinitions, 24},
     {&TrySchemaLimits, 6},
     {&TryVoidKeySets, 3},
+    {&TryFollowerBudget, 3},
 };
 
 }  // namespace

@@ -33,6 +33,7 @@ void TryImportIntoFollower(Random& rng, Findings& findings);
 void TryMalformedCall(Random& rng, Findings& findings);
 void TryPull(Random& rng, Findings& findings);
 void TryLink(Random& rng, Findings& findings);
+void TryFollowerBudget(Random& rng, Findings& findings);
 
 void TryFeedStream(Random& rng, Findings& findings);
 void TryFeedKeeper(Random& rng, Findings& findings);
