@@ -257,9 +257,4 @@ const std::string* ScriptedNode::AnnouncedRole(ShardId shard) const {
   return &announced_;
 }
 
-txn::TransactionManager& ScriptedNode::transactions() {
-  GRAPHDB_CHECK(false) << "a scripted node runs no transactions";
-  std::abort();
-}
-
 }  // namespace graphdb::sim::jobs

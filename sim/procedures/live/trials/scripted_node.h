@@ -24,8 +24,10 @@
 #include "core/base/check.h"
 #include "core/cluster/control/context.h"
 #include "core/cluster/peer/peer_link.h"
+#include "core/env/memory_sorter.h"
 #include "core/env/remote.h"
 #include "core/storage/memory_kv.h"
+#include "core/txn/client/transaction_manager.h"
 #include "sim/env/sim_disk.h"
 #include "sim/env/sim_random_source.h"
 #include "sim/env/sim_scheduler.h"
@@ -45,8 +47,12 @@ class ScriptedNode final : cluster::RouterHost,
   using CallReply = std::function<void(std::optional<v1::ClientResponse>)>;
   struct Engine final : storage::MemoryKv {
     void Verify(env::KvVerification what, Done done) override { verify(what, std::move(done)); }
+    std::unique_ptr<env::Sorter> NewSorter(size_t) override {
+      return std::make_unique<env::MemorySorter>(sorter_fault, sorter_fault);
+    }
 
     std::function<void(const env::KvVerification&, Done)> verify;
+    env::MemorySorter::Fault sorter_fault = absl::OkStatus;
   };
 
   // The cluster has three members, and an id that follows from `number`.
@@ -146,7 +152,7 @@ class ScriptedNode final : cluster::RouterHost,
   bool HasStoppedAsOutdated(NodeId) const override { return false; }
   void ExpectUsers(uint64_t) override {}
   absl::Status ForceAlone(ShardId, Term, std::string) override { return absl::OkStatus(); }
-  txn::TransactionManager& transactions() override;
+  txn::TransactionManager& transactions() override { return transactions_; }
 
   void OnDeclines(NodeId) override {}
   uint32_t newest_version() const override { return options.newest_version; }
@@ -174,6 +180,8 @@ class ScriptedNode final : cluster::RouterHost,
   env::Env env_{clock_, scheduler_, *this, disk_, engine, random_, *this, *this, this};
   cluster::PeerLink link_{env_, identity, *this};
   cluster::Router router_{options, env_, link_, *this};
+  // The life is so short that a job of a few dozen requests outlasts it.
+  txn::TransactionManager transactions_{router_, Random(0), {.life = Duration::Milliseconds(4)}};
   cluster::BackgroundBudget background_{env_};
   const cluster::control::Context context_{options, env_, identity, router_, *this, background_};
   const storage::AdjacencyCache adjacency_{0};

@@ -38,6 +38,7 @@ constexpr Trial kTrials[] = {
     {&TrySchemaLimits, 6},
     {&TryVoidKeySets, 3},
     {&TryFollowerBudget, 3},
+    {&TryKeyBuild, 24},
 };
 
 }  // namespace

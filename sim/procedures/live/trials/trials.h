@@ -52,6 +52,7 @@ void TryVersionGate(Random& rng, Findings& findings);
 void TryDefinitions(Random& rng, Findings& findings);
 void TrySchemaLimits(Random& rng, Findings& findings);
 void TryVoidKeySets(Random& rng, Findings& findings);
+void TryKeyBuild(Random& rng, Findings& findings);
 
 // For ScriptedNode::AwaitDespite: often none of about so many requests.
 inline uint64_t DrawFailure(Random& rng, uint64_t requests) {
