@@ -6,13 +6,13 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
 #include "core/base/crc32c.h"
 #include "core/base/mutant.h"
 #include "core/base/status_macros.h"
-#include "core/base/threshold.h"
 #include "core/shard/applier.h"
 #include "core/shard/cluster_version.h"
 #include "core/shard/garbage_queue.h"
@@ -27,7 +27,7 @@ namespace {
 
 // A staged piece is the timestamp, the keys, and the checksum of both.
 constexpr size_t kKeyPieceFrameBytes = sizeof(uint64_t) + sizeof(uint32_t);
-constexpr Threshold kKeysBetweenPauses{"build-pause-steps", 256};
+constexpr size_t kKeysBetweenPauses = 256;
 
 std::string KeyPieceKey(ShardId shard, uint64_t generation, uint32_t piece) {
   std::string key = storage::ShardKey(storage::Tag::kShardMeta, shard, "keys/");
@@ -222,7 +222,8 @@ absl::StatusOr<bool> KeyRunWriter::Continue(absl::FunctionRef<bool()> should_pau
     }
     if (unwritten_.empty()) GRAPHDB_RETURN_IF_ERROR(ReadPiece());
     KeyVersion version(load_.generation(), ts_);
-    for (size_t left = kKeysBetweenPauses(); left > 0 && !unwritten_.empty(); --left) {
+    size_t left = GRAPHDB_BUGGIFY("schema.step_is_slow") ? 1 : kKeysBetweenPauses;
+    for (; left > 0 && !unwritten_.empty(); --left) {
       version.Take(&unwritten_);
       GRAPHDB_RETURN_IF_ERROR(out_->Add(version.key(), version.value()));
     }
