@@ -6,7 +6,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/check.h"
 #include "core/base/coding.h"
 #include "core/base/cover.h"
@@ -222,8 +221,7 @@ absl::StatusOr<bool> KeyRunWriter::Continue(absl::FunctionRef<bool()> should_pau
     }
     if (unwritten_.empty()) GRAPHDB_RETURN_IF_ERROR(ReadPiece());
     KeyVersion version(load_.generation(), ts_);
-    size_t left = GRAPHDB_BUGGIFY("schema.step_is_slow") ? 1 : kKeysBetweenPauses;
-    for (; left > 0 && !unwritten_.empty(); --left) {
+    for (size_t left = kKeysBetweenPauses; left > 0 && !unwritten_.empty(); --left) {
       version.Take(&unwritten_);
       GRAPHDB_RETURN_IF_ERROR(out_->Add(version.key(), version.value()));
     }

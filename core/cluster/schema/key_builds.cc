@@ -5,7 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -27,9 +26,6 @@ constexpr Threshold kPieceKeys{"key-piece-keys", 20'000};
 constexpr uint32_t kKeysPerStepItem = 16;
 constexpr Duration kKeyResultKept = Duration::Seconds(30);
 constexpr double kReadingPercent = 50;
-// These two limit a delay that only the simulator causes.
-constexpr uint64_t kSlowPagesMax = 12;
-constexpr Duration kSlowPageTimeMax = Duration::Milliseconds(1'200);
 
 using BuildResult = absl::StatusOr<std::optional<txn::Breach>>;
 
@@ -94,13 +90,7 @@ class KeyBuild {
     kept_at_ = context_.router.Now();
     std::optional<std::string> cursor;
     txn::PartResults pages;
-    uint64_t page = 0;
     for (bool open = true; open || !pages.empty();) {
-      // The build of a large graph outlasts its caller's turn and the life of a transaction.
-      if (page < kSlowPagesMax && GRAPHDB_BUGGIFY("schema.step_is_slow")) {
-        const Duration life = context_.host.transactions().limits().life;
-        co_await context_.router.Sleep(std::min(life / 3, kSlowPageTimeMax));
-      }
       const Instant admitted = co_await budget.Admit();
       GRAPHDB_CO_RETURN_IF_ERROR(CheckWanted());
       KeepTimestamp();
@@ -109,9 +99,6 @@ class KeyBuild {
           [keys = keys_, read = std::exchange(pages, {})] { return keys->Add(read); });
       absl::StatusOr<txn::PartResults> next = txn::PartResults();
       if (open) next = co_await ReadPackedKeys(context_, constraint_, ts_, cursor);
-      if (++page == 2 && open && GRAPHDB_BUGGIFY("cluster.call_fails")) {
-        next = absl::UnavailableError("a page of the nodes could not be read");
-      }
       const absl::Status status = co_await added;
       budget.Charge(admitted);
       GRAPHDB_CO_RETURN_IF_ERROR(status);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/buggify.h"
 #include "core/base/cover.h"
 #include "core/base/mutant.h"
 #include "core/base/threshold.h"
@@ -35,7 +34,6 @@ Task<absl::StatusOr<v1::KeyLoad>> ControlKeys(const control::Context& context, S
   absl::StatusOr<control::ControlReplies> replies = absl::UnavailableError("");
   for (int left = kKeyEntryAttemptsMax; left > 0 && absl::IsUnavailable(replies.status()); --left) {
     replies = co_await control::Control(context, controls);
-    if (GRAPHDB_BUGGIFY("cluster.call_fails")) replies = absl::UnavailableError("no answer came");
   }
   GRAPHDB_CO_RETURN_IF_ERROR(replies.status());
   const v1::KeyLoad* const load = shard::FindKeyLoad(replies->front().key_loads(), generation);
