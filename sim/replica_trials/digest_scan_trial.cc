@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/cluster/replica/applied_record.h"
 #include "core/cluster/replica/digest_scanner.h"
+#include "core/env/failed_reader.h"
 #include "core/shard/records.h"
 #include "core/storage/memory_kv.h"
 #include "core/storage/mvcc.h"
@@ -41,15 +42,6 @@ class ScannedEngine final : public storage::MemoryKv {
   size_t snapshots = 0;
 
  private:
-  struct Unreadable final : env::KvIterator {
-    void Seek(absl::string_view) override {}
-    bool Valid() const override { return false; }
-    void Next() override {}
-    absl::string_view key() const override { return {}; }
-    absl::string_view value() const override { return {}; }
-    absl::Status status() const override { return absl::DataLossError("injected"); }
-  };
-
   class Reader final : public env::KvReader {
    public:
     Reader(ScannedEngine& engine, std::unique_ptr<env::KvReader> intact)
@@ -64,8 +56,10 @@ class ScannedEngine final : public storage::MemoryKv {
     std::unique_ptr<env::KvIterator> Iterate(absl::string_view lower,
                                              absl::string_view upper) const override {
       if (engine_.fault == Fault::kNone) return intact_->Iterate(lower, upper);
-      if (engine_.fault == Fault::kUnreadable) return std::make_unique<Unreadable>();
-      // The start of a range is too short for a version. A cursor is not, but the value is.
+      if (engine_.fault == Fault::kUnreadable) {
+        return std::make_unique<env::FailedReader>(absl::DataLossError("injected"));
+      }
+      // At the start of a range, this key is too short for a version. At a cursor, its value is.
       MemoryKv damaged;
       damaged.mutable_map().emplace(lower, "");
       return damaged.Iterate(lower, upper);

@@ -1,7 +1,6 @@
 // The meta leader's build of unique keys (rule X7), on shards that are models. The build outlasts
 // its caller's turns and the life of a transaction. It may report success only if every shard has
 // ingested exactly its keys, and it sorts only once unless something fails.
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "core/storage/slots.h"
 #include "sim/procedures/live/trials/scripted_node.h"
 #include "sim/procedures/live/trials/trials.h"
+#include "sim/scenario/run_thresholds.h"
 
 namespace graphdb::sim::jobs {
 namespace {
@@ -21,26 +21,6 @@ namespace {
 using cluster::schema::KeyBuilds;
 
 constexpr uint64_t kGeneration = 3;
-
-// Replaces the thresholds of the run while it exists.
-class TinyKeyPieces final : public ThresholdOverride {
- public:
-  explicit TinyKeyPieces(Random& rng)
-      : values_{{"key-piece-keys", 1 + rng.Below(3)},
-                {"key-run-bytes", shard::kPackedKeyBytes * (1 + rng.Below(4))},
-                {"direct-keys", 1 + rng.Below(2)}},
-        outer_(std::exchange(threshold_override, this)) {}
-  ~TinyKeyPieces() override { threshold_override = outer_; }
-
- private:
-  size_t ValueOf(const char* name, size_t standard) override {
-    const auto value = values_.find(name);
-    return value == values_.end() ? standard : value->second;
-  }
-
-  const std::map<std::string, size_t> values_;
-  ThresholdOverride* const outer_;
-};
 
 class KeyBuildTrial {
  public:
@@ -218,7 +198,6 @@ class KeyBuildTrial {
 
   Random& rng_;
   Findings& findings_;
-  const TinyKeyPieces thresholds_{rng_};
   const Fault fault_ = static_cast<Fault>(
       rng_.Chance(1, 6) ? 0 : rng_.Between(1, static_cast<int>(Fault::kDuplicate)));
   bool struck_ = false;
@@ -236,7 +215,14 @@ class KeyBuildTrial {
 
 void TryKeyBuild(Random& rng, Findings& findings) {
   findings.Begin("unique-keys", "a build of unique keys");
+  NodeKnobs knobs;
+  knobs.thresholds = {{"key-piece-keys", 1 + rng.Below(3)},
+                      {"key-run-bytes", shard::kPackedKeyBytes * (1 + rng.Below(4))},
+                      {"direct-keys", 1 + rng.Below(2)}};
+  RunThresholds tiny_pieces(knobs);
+  ThresholdOverride* const of_run = std::exchange(threshold_override, &tiny_pieces);
   KeyBuildTrial(rng, findings).Run();
+  threshold_override = of_run;
 }
 
 }  // namespace graphdb::sim::jobs
