@@ -37,7 +37,8 @@ unproven='^Cause: not established'
 
 scenario live 'nodes 3' 'migration transfer=live steps=start,sync,wait+500,cutover'
 expect live rule-M1.stores-tombstones "$proven" '^  Step: .* stream batch' \
-  '^  Afterwards: .* the digest' '^  Stop there: .* --until event:' '^  Expected: +[0-9a-f]{32} of [0-9]+ nodes and [0-9]+ relationships$'
+  '^  Afterwards: .* the digest' '^  Stop there: .* --until event:' \
+  '^  Expected: +[0-9a-f]{32} of [0-9]+ nodes and [0-9]+ relationships$'
 expect live rule-M4.carries-results "$unproven" '^  Subject: .*request [0-9]+ of session' \
   '^> .* source shard=.* stores the result of request' '^> .* carries request'
 # With frequent checkpoints, the shard has recorded its progress before a status reports it.
