@@ -5,7 +5,7 @@ namespace graphdb::sim {
 MaybeViolation TryReplicaParts(Random& rng) {
   constexpr int kRounds = 2;
   constexpr int kKeySetRounds = 6;
-  constexpr int kDigestRounds = 6;
+  constexpr int kWorkerJobRounds = 6;
   for (int round = 0; round < kRounds; ++round) {
     for (const auto trial : {&TryCommits, &TryImportSteps, &TryMetaEntries, &TryRetries,
                              &TryShortLists, &TryClockSteps, &TrySnapshotTurns}) {
@@ -15,8 +15,9 @@ MaybeViolation TryReplicaParts(Random& rng) {
   for (int round = 0; round < kKeySetRounds; ++round) {
     if (auto violation = TryKeySets(rng)) return violation;
   }
-  for (int round = 0; round < kDigestRounds; ++round) {
+  for (int round = 0; round < kWorkerJobRounds; ++round) {
     if (auto violation = TryDigestScans(rng)) return violation;
+    if (auto violation = TryKeyRuns(rng)) return violation;
   }
   return std::nullopt;
 }

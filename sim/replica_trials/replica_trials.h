@@ -22,6 +22,8 @@ MaybeViolation TryImportSteps(Random& rng);
 // Sets of unique keys that are built, written, collected and dropped, across an upgrade (rules X7
 // and X15).
 MaybeViolation TryKeySets(Random& rng);
+// The load that a run of staged unique keys becomes, under pauses and damage (rule X7).
+MaybeViolation TryKeyRuns(Random& rng);
 // Entries of the meta group, some of which come from an outdated state (rules A5, B4 and P4).
 MaybeViolation TryMetaEntries(Random& rng);
 // Attempts and retries of many sessions, while their records expire and move to another shard

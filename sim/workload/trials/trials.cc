@@ -22,6 +22,7 @@ constexpr ComponentTrial kComponentTrials[] = {
     {"texts", &TryTexts, "searches", "indexes ties search"},
     {"transactions", &TryTransactions, "searches", "indexes ties search"},
     {"visits", &TryVisits, "phantoms", "visits transactions phantoms rewrites"},
+    {"saved-images", &TrySavedImages, "image", "visits transactions phantoms rewrites"},
     {"batch-limits", &TryBatchLimits, "elements", "elements identities"},
     {"key-builds", &TryKeyBuilds, "unique-keys", "indexes ties search"},
     {"repairs", &TryRepairs, "elements", "elements identities"},

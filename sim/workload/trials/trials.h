@@ -29,6 +29,8 @@ void TryTexts(Random& rng, TrialReport& report);
 void TryTransactions(Random& rng, TrialReport& report);
 // A transaction that has read an image conflicts with every change of its result.
 void TryVisits(Random& rng, TrialReport& report);
+// The saved file of the read cache gives back what was saved, or is refused.
+void TrySavedImages(Random& rng, TrialReport& report);
 // A batch that is wrong or exceeds a limit is refused for the right reason.
 void TryBatchLimits(Random& rng, TrialReport& report);
 // A build of unique keys finds duplicates, and a constraint holds even if its keys are void.

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "core/base/status_macros.h"
 #include "core/graph/codec.h"
+#include "core/storage/image/image_editor.h"
 #include "core/storage/image/image_page.h"
 
 namespace graphdb::sim {
@@ -75,6 +77,19 @@ v1::ImagePage DrawUnvisitedChanges(const image::GraphImage& image, uint64_t node
     }
   }
   return page;
+}
+
+absl::StatusOr<image::ImageRef> WithChanges(image::ImageRef image,
+                                            const cluster::read_cache::Pages& pages) {
+  image::ImageEditor editor(std::move(image), {SIZE_MAX}, /*may_repeat=*/true);
+  for (const v1::ImagePage& page : pages) {
+    GRAPHDB_RETURN_IF_ERROR(editor.PutNodes(page.nodes()));
+    GRAPHDB_RETURN_IF_ERROR(editor.PutRelationships(page.relationships()));
+  }
+  for (bool done = false; !done;) {
+    GRAPHDB_ASSIGN_OR_RETURN(done, editor.Step());
+  }
+  return editor.Take();
 }
 
 }  // namespace graphdb::sim

@@ -6,6 +6,8 @@
 
 #include <cstdint>
 
+#include "absl/status/statusor.h"
+#include "core/cluster/read_cache/image_pages.h"
 #include "core/env/random.h"
 #include "core/storage/image/graph_image.h"
 #include "core/txn/client/graph_transaction.h"
@@ -17,5 +19,8 @@ namespace graphdb::sim {
 // types R and S, and rewrites nodes. The image has the nodes 1 to `nodes`; one more may be added.
 v1::ImagePage DrawUnvisitedChanges(const image::GraphImage& image, uint64_t nodes,
                                    const txn::Visited& visited, Random& rng);
+
+absl::StatusOr<image::ImageRef> WithChanges(image::ImageRef image,
+                                            const cluster::read_cache::Pages& pages);
 
 }  // namespace graphdb::sim

@@ -14,7 +14,6 @@
 #include "core/cluster/read_cache/own_writes.h"
 #include "core/cypher/api/query.h"
 #include "core/cypher/api/visits.h"
-#include "core/storage/image/image_editor.h"
 #include "core/txn/client/distributed_transaction.h"
 #include "sim/workload/trials/local_shards.h"
 #include "sim/workload/trials/trials.h"
@@ -87,19 +86,6 @@ class TurnTakingHost final : public cypher::ExecutionHost {
     co_return absl::OkStatus();
   }
 };
-
-absl::StatusOr<image::ImageRef> WithChanges(image::ImageRef image,
-                                            const cluster::read_cache::Pages& pages) {
-  image::ImageEditor editor(std::move(image), {SIZE_MAX}, /*may_repeat=*/true);
-  for (const v1::ImagePage& page : pages) {
-    GRAPHDB_RETURN_IF_ERROR(editor.PutNodes(page.nodes()));
-    GRAPHDB_RETURN_IF_ERROR(editor.PutRelationships(page.relationships()));
-  }
-  for (bool done = false; !done;) {
-    GRAPHDB_ASSIGN_OR_RETURN(done, editor.Step());
-  }
-  return editor.Take();
-}
 
 class VisitTrial {
  public:

@@ -191,24 +191,4 @@ void TryLink(Random& rng, Findings& findings) {
                  sides.source.applied.size());
 }
 
-void TryFollowerBudget(Random& rng, Findings& findings) {
-  findings.Begin("background", "a follower's budget");
-  ScriptedSides sides(rng);
-  sides.BeginStream(rng.Chance(1, 2));
-  const bool streams = rng.Chance(2, 3);
-  const bool has_writes = rng.Chance(2, 3);
-  v1::ApplyCopy copy;
-  copy.set_through(streams ? kStreamThrough : 0);
-  if (has_writes) {
-    storage::PackVersion({storage::NodeKey(ElementId(1)), Timestamp(600), false, "value"},
-                         copy.mutable_versions());
-  }
-  for (int left = 2; left > 0; --left) {
-    findings.Succeeds(
-        sides.cluster.Await(cluster::live::ApplyToFollower(sides.Ends(), copy, true, 1)).status());
-  }
-  findings.Whether("background work is limited", streams && has_writes,
-                   sides.follower().context().background.limited());
-}
-
 }  // namespace graphdb::sim::jobs

@@ -29,10 +29,19 @@ class KeyBuildTrial {
   void Run() {
     constexpr int kAttemptsMax = 4;
     SetUp();
+    for (const char* stamp : {"first", "second", "third"}) {
+      if (fault_ != Fault::kOtherBuilds) break;
+      findings_.Succeeds(node_.Await(builds_.Await({}, set_, stamp, Instant())).status());
+    }
     const uint64_t failing = fault_ == Fault::kOutage ? 1 + rng_.Below(200) : 0;
     absl::Status status = node_.AwaitDespite(failing, [this] { return Drive(); });
     if (fault_ == Fault::kPrepared) findings_.Ends(TryLater("earlier transactions"), status);
-    if (has_duplicate_) findings_.Ends(TryLater("had the same value"), status);
+    if (fault_ == Fault::kOtherBuilds) {
+      findings_.Ends(TryLater("other unique keys"), status);
+      node_.Settle();
+    }
+    if (has_duplicate_) findings_.Holds("a duplicate ends the build", !status.ok());
+    if (has_duplicate_ && !struck_) findings_.Ends(TryLater("had the same value"), status);
     if (has_duplicate_) shards_[0].nodes.pop_back();
     for (v1::ShardControlReply& shard : node_.shards) shard.clear_prepared();
     node_.SetVersion(shard::kNewestClusterVersion);
@@ -53,6 +62,7 @@ class KeyBuildTrial {
     kLostLoad,
     kSorter,
     kFailingShard,
+    kOtherBuilds,
     kDuplicate
   };
   struct Shard {
@@ -128,6 +138,7 @@ class KeyBuildTrial {
       return response;
     }
     if (!request.read().has_search()) {
+      if (Strikes(Fault::kDuplicate)) response.set_status(v1::SHARD_TOO_OLD);
       response.mutable_read()->set_keys_read(request.read().keys_size());
       return response;
     }

@@ -66,6 +66,7 @@ class ScriptedNode final : cluster::RouterHost,
   // Makes every address lead to `other`, which serves the calls of a live migration.
   void LinkTo(ScriptedNode& other);
   void After(Duration delay, env::Scheduler::Callback action);
+  void SetLateness(Duration lateness) { scheduler_.SetLateness(lateness); }
 
   // Runs the loop until the task has ended. A task that does not end fails a check.
   template <typename T>

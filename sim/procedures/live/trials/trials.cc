@@ -39,6 +39,7 @@ constexpr Trial kTrials[] = {
     {&TryVoidKeySets, 3},
     {&TryFollowerBudget, 3},
     {&TryKeyBuild, 24},
+    {&TryBudget, 3},
 };
 
 }  // namespace

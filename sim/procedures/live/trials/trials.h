@@ -33,6 +33,8 @@ void TryImportIntoFollower(Random& rng, Findings& findings);
 void TryMalformedCall(Random& rng, Findings& findings);
 void TryPull(Random& rng, Findings& findings);
 void TryLink(Random& rng, Findings& findings);
+
+void TryBudget(Random& rng, Findings& findings);
 void TryFollowerBudget(Random& rng, Findings& findings);
 
 void TryFeedStream(Random& rng, Findings& findings);
