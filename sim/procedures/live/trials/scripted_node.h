@@ -28,6 +28,7 @@
 #include "core/env/remote.h"
 #include "core/storage/memory_kv.h"
 #include "core/txn/client/transaction_manager.h"
+#include "sim/env/engine_store.h"
 #include "sim/env/sim_disk.h"
 #include "sim/env/sim_random_source.h"
 #include "sim/env/sim_scheduler.h"
@@ -47,6 +48,7 @@ class ScriptedNode final : cluster::RouterHost,
   using CallReply = std::function<void(std::optional<v1::ClientResponse>)>;
   struct Engine final : storage::MemoryKv {
     void Verify(env::KvVerification what, Done done) override { verify(what, std::move(done)); }
+    std::unique_ptr<env::SortedLoad> NewLoad() override { return std::make_unique<BatchLoad>(); }
     std::unique_ptr<env::Sorter> NewSorter(size_t) override {
       return std::make_unique<env::MemorySorter>(sorter_fault, sorter_fault);
     }

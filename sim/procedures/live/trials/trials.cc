@@ -40,6 +40,7 @@ constexpr Trial kTrials[] = {
     {&TryFollowerBudget, 3},
     {&TryKeyBuild, 24},
     {&TryBudget, 3},
+    {&TryIndexPart, 16},
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Trials of the code around a live migration, the change feed and the copies of a graph. Each draws
+// Trials of the code around a live migration, the change feed, copies and builds. Each draws
 // a situation that a whole run seldom or never reaches, runs the shipped code in it, and compares
 // the outcome with what the manual promises. Most run on a ScriptedNode.
 //
@@ -54,6 +54,7 @@ void TryVersionGate(Random& rng, Findings& findings);
 void TryDefinitions(Random& rng, Findings& findings);
 void TrySchemaLimits(Random& rng, Findings& findings);
 void TryVoidKeySets(Random& rng, Findings& findings);
+void TryIndexPart(Random& rng, Findings& findings);
 void TryKeyBuild(Random& rng, Findings& findings);
 
 // For ScriptedNode::AwaitDespite: often none of about so many requests.
