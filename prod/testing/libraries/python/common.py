@@ -16,6 +16,7 @@ import neo4j
 
 URL = os.environ["LIBRARIES_URL"]
 SIZE = int(os.environ["LIBRARIES_SIZE"])
+STATEMENT_CHECKS = bool(os.environ["LIBRARIES_STATEMENT_CHECKS"])
 LOGIN = {"url": URL, "username": "neo4j", "password": "unused"}
 DIMENSIONS = 1536
 TEXTS = [f"Passage {number} of the corpus." for number in range(SIZE)]
@@ -24,8 +25,6 @@ QUESTION = f"What is near {MIDDLE}.3?"
 NEAREST = [MIDDLE, MIDDLE + 1, MIDDLE - 1]
 
 needs_apoc = unittest.skipUnless(os.environ["LIBRARIES_APOC"], "the server has no APOC")
-needs_statement_checks = unittest.skipUnless(os.environ["LIBRARIES_STATEMENT_CHECKS"],
-                                             "the server checks constraints at the commit")
 driver = neo4j.GraphDatabase.driver(URL, telemetry_disabled=True, notifications_min_severity="OFF")
 
 _FREQUENCIES = [10_000 ** (-2 * i / DIMENSIONS) for i in range(DIMENSIONS // 2)]

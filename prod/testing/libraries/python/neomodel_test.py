@@ -6,6 +6,7 @@ import io
 import common
 import neomodel
 from common import MIDDLE, NEAREST, QUESTION, SIZE, TEXTS, value
+from neo4j.exceptions import ConstraintError
 from neomodel import IntegerProperty, Q, StringProperty, db
 from neomodel.semantic_filters import VectorFilter
 
@@ -95,9 +96,10 @@ class NeomodelTest(common.LibraryTest):
         with self.assertRaises(neomodel.UniqueProperty):
             Person(name="Jim").save()
 
-    @common.needs_statement_checks
     def test_duplicate_in_a_transaction(self):
-        with self.assertRaises(neomodel.UniqueProperty), db.transaction:
+        # neomodel passes the error of a commit on unchanged.
+        error = neomodel.UniqueProperty if common.STATEMENT_CHECKS else ConstraintError
+        with self.assertRaises(error), db.transaction:
             Person(name="Tim").save()
             Person(name="Jim").save()
         self.assertEqual(value("MATCH (p:Person) RETURN count(p)"), 2)
