@@ -11,7 +11,8 @@ from pathlib import Path
 
 from cluster import PROXY, ClusterTest, eventually, get, main
 from prod.testing.drivers import wire_client as wire
-from prod.testing.launcher.nodes import PATIENCE_SECONDS, blocked_output, free_address
+from prod.testing.launcher.nodes import (PATIENCE_SECONDS, blocked_output, expect_equal,
+                                         free_address, retry)
 
 FILES = Path("prod/metrics/monitoring").resolve()
 
@@ -69,27 +70,31 @@ class MonitoringTest(ClusterTest):
         new.cli("--timeout", 90, "migrate", "status", "--wait-synced")
         new.cli("backup", "start", "--to", f"file:{self.folder()}")  # waits for the cutover
         node = new.nodes[0]
-        eventually("the migration is seen", lambda: "migration_lag" in get(node, "/metrics")[1])
-        text = get(node, "/metrics")[1]
-        exported = set(re.findall(r"^\w+", text, re.M))
-        used = " ".join([(FILES / "alerts.yaml").read_text(), *panel_queries()])
-        self.assertEqual(set(re.findall(r"\b(?:graphdb|process)_\w+", used)) - exported, set())
+        queries = " ".join([(FILES / "alerts.yaml").read_text(), *panel_queries()])
+        used = set(re.findall(r"\b(?:graphdb|process)_\w+", queries))
+
+        # A scrape and the page leave out whatever the cluster has not answered in time.
+        def whole_scrape():
+            text = get(node, "/metrics")[1]
+            expect_equal("missing metrics", used - set(re.findall(r"^\w+", text, re.M)), set())
+            return text
+
+        text = retry(PATIENCE_SECONDS, whole_scrape)
         self.assertNotIn("graphdb_fsync_seconds_count 0\n", text)
 
         new.nodes[2].kill()
         new.cli("node", "replace", "node3")
         self.writer(old)
-        page = ""
 
-        def shows_all_leaders():
-            nonlocal page
+        def whole_page():
             page = self.browse(node, "status")
-            return page.count('class="leader"') == 6 + 1  # with the meta group
+            expect_equal("leaders, with the meta group's", page.count('class="leader"'), 6 + 1)
+            parts = ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
+                     "not the primary")
+            expect_equal("missing parts", [part for part in parts if part not in page], [])
+            return page
 
-        eventually("every group has a leader again", shows_all_leaders)
-        for part in ("unreachable", "replacing", 'id="moves"', "<b>streaming</b>", "<polyline",
-                     "not the primary"):
-            self.assertIn(part, page)
+        page = retry(PATIENCE_SECONDS, whole_page)
         self.assertNotRegex(page, r"<script|\bsrc=|https?://")
         self.promtool("check", "metrics", stdin=text)
 
