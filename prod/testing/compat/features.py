@@ -35,8 +35,12 @@ LATER_DEFINITIONS = [
     "MATCH (t:Trip {number: 12}) DELETE t",
 ]
 # For each index, a pattern that uses it and the numbers of the trips that match.
-_SEARCHES = {
-    "(t:Trip) WHERE t.number IN [1, 11, 12, 111]": [1, 111],
+# None has a list of values, for which a scan is cheaper if a node's estimate of the label is low.
+_SEARCHES: dict[str, list[int]] = {
+    "(t:Trip {number: 1})": [1],
+    "(t:Trip {number: 11})": [],
+    "(t:Trip {number: 12})": [],
+    "(t:Trip {number: 111})": [111],
     "(t:Trip) WHERE t.day >= date('2024-09-01')": [9, 10, 111],
     "(t:Trip {line: 'line 1', day: date('2024-04-01')})": [4],
     "(t {name: 'late'})": [111],
