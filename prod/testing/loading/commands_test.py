@@ -58,7 +58,8 @@ class NodeTest(unittest.TestCase):
 
 
 class LargeResultTest(NodeTest):
-    ROWS = 1_500
+    # The CLI's buffers take up to about 100 MB, depending on timing, whatever the result's size.
+    ROWS = 3_000
     VALUE = "x" * 100_000
     STATEMENT = f"UNWIND range(1, {ROWS}) AS i RETURN i, '{VALUE}' AS s;"
 
