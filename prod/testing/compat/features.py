@@ -35,7 +35,7 @@ LATER_DEFINITIONS = [
     "MATCH (t:Trip {number: 12}) DELETE t",
 ]
 # For each index, a pattern that uses it and the numbers of the trips that match.
-# None has a list of values, for which a scan is cheaper if a node's estimate of the label is low.
+# They avoid IN, for which the planner scans if it takes the label to have very few nodes.
 _SEARCHES: dict[str, list[int]] = {
     "(t:Trip {number: 1})": [1],
     "(t:Trip {number: 11})": [],

@@ -58,7 +58,7 @@ class NodeTest(unittest.TestCase):
 
 
 class LargeResultTest(NodeTest):
-    # The CLI's buffers take up to about 100 MB, depending on timing, whatever the result's size.
+    # Half of the result must exceed the CLI's buffers, which reach about 100 MB in some runs.
     ROWS = 3_000
     VALUE = "x" * 100_000
     STATEMENT = f"UNWIND range(1, {ROWS}) AS i RETURN i, '{VALUE}' AS s;"
@@ -82,7 +82,7 @@ class LargeResultTest(NodeTest):
             with self.subTest(arguments):
                 rows, peak = self.measure(self.STATEMENT, *arguments)
                 self.assertEqual(rows, self.ROWS)
-                self.assertLess(peak - idle, self.ROWS * len(self.VALUE) * 2 // 3)
+                self.assertLess(peak - idle, self.ROWS * len(self.VALUE) // 2)
 
     def test_a_statement_ends_while_nobody_reads_its_result(self) -> None:
         with mock.patch.dict(os.environ, TMPDIR=str(self.folder)):
