@@ -15,6 +15,7 @@ for path in "$@"; do
   ((named % ${TEST_TOTAL_SHARDS:-1} == ${TEST_SHARD_INDEX:-0})) || continue
   seeds=$(sed -n 's/^# mutant-seeds: //p' "$path")
   [[ $seeds == *..* ]] || seeds=1..${seeds:-40}
+  began=$SECONDS
   output=$("$sim" run --scenario "$path" --seeds "$seeds" --fail-fast \
     --mutate "$mutant" 2>&1)
   if [ $? -ne 1 ] || ! grep -q 'verdict: FAILED' <<<"$output"; then
@@ -23,7 +24,7 @@ for path in "$@"; do
     status=1
     continue
   fi
-  grep -m 1 'verdict: FAILED' <<<"$output"
+  echo "$path, after $((SECONDS - began)) s: $(grep -m 1 'verdict: FAILED' <<<"$output")"
   seed=$(sed -n 's/^seed \([0-9]*\): verdict: FAILED.*/\1/p' <<<"$output" | head -n 1)
   if ! output=$("$sim" run --scenario "$path" --seed "$seed" --log none 2>&1); then
     echo "$path: seed '$seed' also fails without $mutant:"
