@@ -26,7 +26,8 @@ build() {
   trap 'rm -rf "$source" "$partial"' EXIT
   rm -rf "$partial" && mkdir "$partial" && git archive "$commit" | tar -x -C "$source" || exit 1
   # The release's setup_machine refuses a system on which the release does not build.
-  bash -c '
+  # Releases 1 to 3 name no compiler, and the warnings of a newer GCC than Debian's stop them.
+  CC=/usr/bin/gcc bash -c '
     . "$1/tools/setup" && setup_machine "${BUILD_PACKAGES[@]}" || exit
     trap "bazel clean --expunge </dev/null" EXIT
     bazel_do build //prod/server:graphdb //prod/cli:graphdb-cli &&
