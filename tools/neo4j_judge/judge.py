@@ -7,9 +7,9 @@ import random
 import re
 from typing import Callable
 
-from tools.neo4j_judge import known, variants
+from tools.neo4j_judge import graphs, known, variants
 from tools.neo4j_judge.bolt import TooLarge
-from tools.neo4j_judge.cases import Case
+from tools.neo4j_judge.cases import Case, Ending
 from tools.neo4j_judge.compare import Aspect, Difference, differences
 from tools.neo4j_judge.servers import Outcome
 from tools.neo4j_judge.terms import Term, join
@@ -41,6 +41,13 @@ class Finding:
         return (difference.aspect.name, difference.detail,
                 *(re.sub(r"[\d\W]+", " ", answer.message)[:_SYMPTOM_CHARACTERS]
                   for answer in (difference.neo4j, difference.graphdb)))
+
+
+def _may_be_skipped(part: Term, statement: Term) -> bool:
+    """Tells whether the part occurs in a lazy expression, after its first operand."""
+    return any(each.text == part.text for outer in statement.walk()
+               if any(isinstance(word, str) and _LAZY.search(word) for word in outer.parts)
+               for operand in outer.children[1:] for each in operand.walk())
 
 
 class Judge:
@@ -126,8 +133,9 @@ class Judge:
             return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
         try:
             return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
+                    self._excuse_of_count(finding) or self._excuse_of_index(finding) or
                     self._excuse_of_order(finding) or self._excuse_of_plan(finding) or
-                    self._excuse_of_ties(finding) or
+                    self._excuse_of_ties(finding) or self._excuse_of_new_elements(finding) or
                     self._excuse_without_later_statements(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
@@ -161,6 +169,28 @@ class Judge:
         left = [each for each in differences(case, finding.neo4j, graphdb)
                 if each.aspect not in _STATIC and not known.rule_for(each)]
         return "" if left else _LISTED + known.OPTIONAL_PATHS
+
+    def _neo4j_agrees_in(self, variant: Case, finding: Finding) -> bool:
+        """Tells whether Neo4j gives GraphDB's very answer in an equivalent case."""
+        neo4j, _ = self._run(variant)
+        return all(each.aspect in _STATIC or known.rule_for(each)
+                   for each in differences(finding.case, neo4j, finding.graphdb))
+
+    def _excuse_of_count(self, finding: Finding) -> str:
+        """Looks for a wrong plan of Neo4j for a condition on the count of a pattern."""
+        case = finding.case
+        opaque = tuple(map(variants.with_opaque_counts, case.statements))
+        agrees = ([each.text for each in opaque] != [each.text for each in case.statements] and
+                  self._neo4j_agrees_in(dataclasses.replace(case, statements=opaque), finding))
+        return _LISTED + known.COUNTS if agrees else ""
+
+    def _excuse_of_index(self, finding: Finding) -> str:
+        """After a search in an index, Neo4j may return the sought value for the stored one."""
+        constraints = frozenset(name for name in finding.case.schema
+                                if graphs.SCHEMA[name].startswith("CONSTRAINT"))
+        agrees = constraints != finding.case.schema and self._neo4j_agrees_in(
+            dataclasses.replace(finding.case, schema=constraints), finding)
+        return _LISTED + known.INDEXED_VALUES if agrees else ""
 
     def _excuse_of_order(self, finding: Finding) -> str:
         """Looks for a server that disagrees with itself if the work is done in another order."""
@@ -238,16 +268,38 @@ class Judge:
                 return _UNSPECIFIED_ORDER
         return ""
 
+    def _excuse_of_new_elements(self, finding: Finding) -> str:
+        """Looks for Neo4j giving GraphDB's very answers if it commits after each statement.
+
+        Its scans put the uncommitted elements first, however the graph was shuffled.
+        """
+        case = dataclasses.replace(finding.case, ending=Ending.AUTO_COMMIT)
+        if finding.case.ending is Ending.AUTO_COMMIT or len(case.statements) == 1 or any(
+                answer.error for answer in finding.neo4j.answers + finding.graphdb.answers):
+            return ""
+        if finding.case.ending is Ending.ROLLBACK and finding.neo4j.graph != finding.graphdb.graph:
+            return ""
+        neo4j, _ = self._run(case)
+        graphdb = Outcome(finding.graphdb.answers[1:-1], finding.graphdb.dump
+                          if finding.case.ending is Ending.COMMIT else neo4j.dump)
+        agree = all(each.aspect in _STATIC for each in differences(case, neo4j, graphdb))
+        return _UNSPECIFIED_ORDER if agree else ""
+
     def _excuse_of_part(self, finding: Finding) -> str:
         """Evaluates the parts of an expression by themselves."""
         difference = finding.difference
         parts = {term.text: term for term in difference.statement.walk()
                  if term.kind[:1].isupper() and term.children}
+        source = [each for each in difference.statement.children[:1] if each.optional]  # UNWIND
         for term in parts.values():
-            part = dataclasses.replace(finding.case, statements=(join("RETURN ", term, " AS v"),))
-            neo4j, graphdb = self._run(part)
-            answer = neo4j.answers[0]
-            if "not defined" in answer.message:
+            for head in ([], source):
+                part = dataclasses.replace(
+                    finding.case, statements=(join(*head, "RETURN ", term, " AS v"),))
+                neo4j, graphdb = self._run(part)
+                answer = neo4j.answers[0]
+                if "not defined" not in answer.message:
+                    break
+            else:
                 continue
             for inner in differences(part, neo4j, graphdb):
                 if inner.aspect not in _STATIC and (rule := known.rule_for(inner)):
@@ -256,9 +308,13 @@ class Judge:
                 continue
             if difference.aspect is Aspect.ERROR and answer.error == difference.graphdb.error:
                 return _UNSPECIFIED_ERROR
+            # After a null argument, GraphDB may skip the faulty one and meet a second mistake.
+            if (difference.aspect is Aspect.ERROR and answer.message == difference.neo4j.message and
+                    "(null, " in difference.statement.text):
+                return _LISTED + known.UNUSED_ARGUMENTS
             if difference.aspect is Aspect.ACCEPTED or (
                     difference.aspect is Aspect.REFUSED and
-                    not _LAZY.search(difference.statement.text)):
+                    not _may_be_skipped(term, difference.statement)):
                 return _LISTED + known.UNUSED_ARGUMENTS
         return ""
 

@@ -25,7 +25,7 @@ from tools.neo4j_judge.graphs import random_graph  # noqa: E402
 from tools.neo4j_judge.judge import Judge  # noqa: E402
 from tools.neo4j_judge.recorded import Recorded  # noqa: E402
 from tools.neo4j_judge.servers import Outcome, run_on_both  # noqa: E402
-from tools.neo4j_judge.terms import ANY, Term, join, literal, series  # noqa: E402
+from tools.neo4j_judge.terms import ANY, Term, join, literal, optional, series  # noqa: E402
 
 SYNTAX, ARGUMENT = (f"Neo.ClientError.Statement.{name}Error" for name in ("Syntax", "Argument"))
 
@@ -167,6 +167,33 @@ class JudgeTest(unittest.TestCase):
                            lambda case, text: column([], query_type="w"))
         self.assertEqual(judge.examine(listed).difference.aspect, Aspect.QUERY_TYPE)
 
+    def test_part_with_a_variable_is_an_excuse_only_if_its_difference_is_listed(self):
+        cast = join("toInteger(", Term(("u",), "Num"), ")", kind="Int")
+        whole = Case(expressions.GRAMMAR, (join(
+            optional("UNWIND [1e300] AS u "), "RETURN ", join("sign(", cast, ")"), " AS v"),))
+
+        def server(of_cast, of_sign):
+            return lambda case, text: (
+                Answer(error=SYNTAX, message="Variable `u` not defined") if "UNWIND" not in text
+                else column(of_sign if "sign(" in text else of_cast))
+        self.assertIsNone(self.judge(server(2**63 - 1, 1), server(None, None)).examine(whole))
+        self.assertIsNotNone(self.judge(server(5, 1), server(5, None)).examine(whole))
+
+    def test_operand_that_must_be_skipped_is_no_unused_argument(self):
+        faulty, one = join("abs(", literal("Str", "a"), ")", kind="Int"), literal("Int", 1)
+        failure = Answer(error=ARGUMENT)
+        for first, second, excused in ((faulty, one, True), (one, faulty, False)):
+            judge = self.judge(lambda case, text: column(1) if "coalesce" in text else failure,
+                               lambda case, text: failure)
+            call = join("coalesce(", first, ", ", second, ")", kind="Int")
+            self.assertEqual(judge.examine(case(join("RETURN ", call))) is None, excused)
+
+    def test_report_of_a_long_answer_shows_the_rows_that_differ(self):
+        judge = self.judge(lambda case, text: column(*range(200), 998),
+                           lambda case, text: column(*range(200), 999))
+        self.assertRegex(report.describe(judge.examine(case("RETURN 1"))),
+                         "Neo4j: +among others: 998\n  GraphDB: among others: 999$")
+
     def test_write_is_excused_only_if_another_plan_of_neo4j_agrees(self):
         writing = Case(writes.GRAMMAR, (join("SET"),), random_graph("1"), writes=True)
         for eager_answer, excused in ((2, True), (3, False)):
@@ -236,6 +263,31 @@ class JudgeTest(unittest.TestCase):
             judge = self.judge(neo4j, lambda case, text: column(2 if "SET" in text else 0))
             self.assertEqual(judge.examine(writing) is None, excused)
 
+    def test_uncommitted_elements_are_an_excuse_only_if_neo4j_agrees_after_a_commit(self):
+        writing = Case(writes.GRAMMAR, (join("CREATE"), join("SCAN")), random_graph("1"),
+                       writes=True, ending=Ending.ROLLBACK)
+
+        def server(in_transaction, committed):
+            return lambda case, text: column(
+                0 if "SCAN" not in text else
+                committed if case.ending is Ending.AUTO_COMMIT else in_transaction)
+        self.assertIsNone(self.judge(server(1, 2), server(2, 2)).examine(writing))
+        self.assertIsNotNone(self.judge(server(1, 1), server(2, 1)).examine(writing))
+        self.assertIsNotNone(self.judge(server(1, 3), server(2, 3)).examine(writing))
+
+    def test_shortcut_of_neo4j_is_an_excuse_only_if_it_agrees_without_it(self):
+        graph = random_graph("1")
+        for term, schema in (("COUNT { (n)--() }", ()), ("size([(n)--(x) | x])", ()),
+                             ("n.m", ("a_m",))):
+            statement = join("MATCH (n:A) WHERE ", join(term), " = 2 RETURN n.m")
+            text, reading = statement.text, Case(writes.GRAMMAR, (statement,), graph,
+                                                 frozenset(schema))
+            for plain_answer, excused in ((2, True), (3, False)):
+                judge = self.judge(lambda case, ran: column(
+                    1 if ran == text and case.schema == reading.schema else plain_answer),
+                    lambda case, ran: column(2))
+                self.assertEqual(judge.examine(reading) is None, excused, text)
+
     def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):
         reading = Case(writes.GRAMMAR, (join("OPTIONAL MATCH p = (n) WHERE n.b RETURN p"),),
                        random_graph("1"))
@@ -290,6 +342,7 @@ class KnownTest(unittest.TestCase):
         section = (ROOT / known.MANUAL).read_text().partition("\n## Differences\n")[2]
         entries = re.findall(r"^\| \[?([^|\]]+?)(?:\]\S+)? \|", section, re.MULTILINE)
         for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS, known.OPTIONAL_PATHS,
+                      known.COUNTS, known.INDEXED_VALUES,
                       *(rule.entry for rule in known.RULES)):
             self.assertEqual(entries.count(entry), 1, entry)
 
@@ -306,7 +359,23 @@ class KnownTest(unittest.TestCase):
         total = "UNWIND [2147483647, 0.1, -2147483648] AS x RETURN sum(x)"
         distance = "RETURN point.distance(point({x: 1e300, y: 0}), point({x: 0, y: 0}))"
         step = Answer(error=ARGUMENT, message="Step argument to 'range()' cannot be zero")
+        mean = "UNWIND [9223372036854775807, -9223372036854775808, 1.5] AS x RETURN avg(x)"
+        epoch = "RETURN datetime('1969-12-31T12:30:15.5').epochSeconds"
+        moved = "RETURN date('1970-01-05') + duration('-PT23H59M59.5S')"
+        day = [column(Structure(values.DATE, [days])) for days in range(5)]
+        equal = ("RETURN ", "9007199254740993", " = 9007199254740992.0")
         for statement, first, second, excused in [
+                (mean, column(0.5), column(1 / 6), True),
+                (mean, column(0.5), column(1e5), False),
+                (epoch, column(-41384), column(-41385), True),
+                (epoch, column(-41385), column(-41384), False),
+                (epoch.replace(".5", ""), column(-41384), column(-41385), False),
+                (moved, day[3], day[4], True),
+                (moved, day[2], day[4], False),
+                (moved.replace(".5", ""), day[3], day[4], False),
+                (join(*equal), column(True), column(False), True),
+                (join(equal[0], Term((), parameter=(2**53 + 1,)), equal[2]),
+                 column(True), column(False), False),
                 (projection + ".a", column(1), column(None), True),
                 (projection + ".a", column(1), column(2), False),
                 (projection + ".b", column(1), column(None), False),

@@ -8,12 +8,14 @@ from typing import Any, Callable
 
 from prod.testing.launcher.packstream import Structure
 from tools.neo4j_judge.compare import Aspect, Difference
-from tools.neo4j_judge.values import DURATION, TIME, show
+from tools.neo4j_judge.values import DATE, DURATION, TIME, show
 
 MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
 DELETED_ELEMENTS, OPTIONAL_PATHS = "Deleted elements", "Optional paths"
+COUNTS, INDEXED_VALUES = "Counts of patterns", "Indexed values"
+_FRACTION = re.compile(r"\d\.\d|(milli|micro|nano)second|[mM]illis")
 _NANOS_APART_MAX = 1000
 _NANOS_OF_FIELDS = (2_629_746 * 10**9, 86_400 * 10**9, 10**9, 1)  # a month has its average length
 
@@ -72,9 +74,22 @@ def _lacks_its_second(a: Any, b: Any) -> bool:
             b.fields[:3] == [0, 0, -1] and a.fields == [0, 0, 0, b.fields[3]])
 
 
-def _close_beside_integers(a: Any, b: Any) -> bool:
-    """Tells whether rounding to the precision of an integer below 2^32 explains two sums."""
-    return isinstance(a, float) and isinstance(b, float) and abs(a - b) <= 2**-20
+def _a_day_apart(a: Any, b: Any) -> bool:
+    return (all(isinstance(each, Structure) and each.tag == DATE for each in (a, b)) and
+            abs(a.fields[0] - b.fields[0]) == 1)
+
+
+def _close_beside(integer: int) -> Callable[[Any, Any], bool]:
+    """Returns a test of whether the precision of a float of that size explains two sums."""
+    return lambda a, b: (isinstance(a, float) and isinstance(b, float) and
+                         abs(a - b) <= math.ulp(integer))
+
+
+def _compares_large_literals(difference: Difference) -> bool:
+    """Neo4j compares two literals as floats, but compares parameters and variables exactly."""
+    text, odd, even = difference.statement.render()[0], "9007199254740993", r"9007199254740992\.0"
+    return any(re.search(f"{a} (=|<>) {b}|CASE {a} WHEN .*{b}", text)
+               for a, b in ((odd, even), (even, odd)))
 
 
 def _close_as_float32(a: Any, b: Any) -> bool:
@@ -118,7 +133,11 @@ RULES = [
          cells=lambda a, b: None not in (a, b) and float(a) == float(b)),
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
     Rule("Rounding", _ROWS, statement=r"(?=.*-214748364\d)(?=.*(sum|avg)\()",
-         cells=_close_beside_integers),
+         cells=_close_beside(2**32)),
+    Rule("Rounding", _ROWS, statement=r"9223372036854775807.*(sum|avg)\(",
+         holds=lambda difference: "-9223372036854775808" in difference.statement.text,
+         cells=_close_beside(2**63)),
+    Rule("Rounding", _ROWS, holds=_compares_large_literals),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
     Rule("Overflow", _REFUSED, graphdb=r"abs\(\) overflows|sum\(\) needs more|result of / needs"),
@@ -140,7 +159,9 @@ RULES = [
     Rule("Negative times", _ROWS,
          statement=r"truncate\('(millennium|century|decade)'.*(-0001|r: -1)"),
     Rule("Negative times", _ROWS, statement=r"\.epochSeconds",
-         cells=lambda a, b: (a, b) == (0, -1)),
+         cells=lambda a, b: isinstance(b, int) and b < 0 and a == b + 1,
+         holds=lambda difference: bool(_FRACTION.search(difference.statement.text))),
+    Rule("Negative times", _ROWS, statement=r"(?=.*duration).*\d\.\d", cells=_a_day_apart),
     Rule("Negative times", _ROWS, statement=r"duration\.inSeconds\(", cells=_lacks_its_second),
     Rule("Old dates", _ROWS, statement=r"(?=.*'CET')(?=.*('(-0001|0000|1582)-|year: -?[01]\b))"),
     Rule("Trimming", _ROWS, statement=r"rtrim\(|TRAILING ",
@@ -152,6 +173,8 @@ RULES = [
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
     Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
     Rule("Null in a projection", _ROWS, statement=_READS_NULLED_KEY, cells=lambda a, b: b is None),
+    Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}.* \{\.a\b",
+         cells=lambda a, b: isinstance(a, dict) and show(b) == show(a | {"a": None})),
     Rule("Null in a projection", _ACCEPTED, statement=_READS_NULLED_KEY + r"\.b\b",
          neo4j="^Type mismatch: expected a map"),
     Rule("End of a collection", _ROWS, statement=_FROM_END_OF_COLLECT,
@@ -167,6 +190,8 @@ RULES = [
          neo4j="^Invalid Regex: (Illegal repetition|Unclosed character class)"),
     Rule("Regular expressions", _ROWS, statement=r"[^ -~].* =~ .*\\\\[bB]"),
     Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
+    Rule("Regular expressions", _ROWS, statement=r"(''|, 0\)).* =~ .*\(\?\w*m.*\^",
+         cells=lambda a, b: (a, b) == (False, True)),
 
     Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR, Aspect.GRAPH),
          graphdb="can write only inside"),

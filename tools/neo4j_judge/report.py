@@ -1,9 +1,11 @@
 """The text of a finding: both answers, and a block for scenarios/cypher with Neo4j's."""
 
+import collections
+
 from tools.neo4j_judge import graphs
 from tools.neo4j_judge.bolt import Answer
 from tools.neo4j_judge.cases import Ending
-from tools.neo4j_judge.compare import Aspect, row_texts
+from tools.neo4j_judge.compare import Aspect, Difference, row_texts
 from tools.neo4j_judge.judge import Finding
 from tools.neo4j_judge.servers import DUMP
 from tools.neo4j_judge.terms import Term
@@ -39,6 +41,16 @@ def _summary(statement: Term, answer: Answer, aspect: Aspect) -> str:
     return str(text)[:_ANSWER_CHARACTERS_MAX]
 
 
+def _rows_only_in(answer: Answer, difference: Difference) -> str:
+    """Returns the rows that the other server lacks, if the whole answer is too long to show."""
+    own, other = (collections.Counter(map(" | ".join, row_texts(difference.statement, each)))
+                  for each in (answer, difference.graphdb if answer is difference.neo4j
+                               else difference.neo4j))
+    if len("; ".join(own.elements())) <= _ANSWER_CHARACTERS_MAX or own <= other:
+        return ""
+    return ("among others: " + "; ".join((own - other).elements()))[:_ANSWER_CHARACTERS_MAX]
+
+
 def _setup(finding: Finding) -> list[tuple[str, Answer]]:
     graph = finding.case.graph
     steps = [(f"CREATE {text}", Answer(counters={
@@ -65,6 +77,9 @@ def describe(finding: Finding) -> str:
         if difference.aspect is Aspect.GRAPH:
             only = [line for line in own.graph if own.graph.count(line) > other.graph.count(line)]
             text = "; ".join(only[:-1] or only)[:_ANSWER_CHARACTERS_MAX]
+        elif difference.aspect is Aspect.ROWS and (
+                only := _rows_only_in(answer, difference)):
+            text = only
         else:
             text = _summary(difference.statement, answer, difference.aspect)
         lines.append(f"  {name} {text}")

@@ -105,3 +105,13 @@ def with_stated_order(statement: Term, attempt: int) -> Term:
         body = series(" ", [body.parts[0], shuffle, *body.parts[1:]])
     return join("WITH * ORDER BY 0 * rand() CALL (*)"
                 f" {{ UNWIND {items} AS {variable} CALL (*) {{ ", body, " } }")
+
+
+def with_opaque_counts(term: Term) -> Term:
+    """Puts each count of a pattern into a list comprehension, where Neo4j does not simplify it."""
+    inner = dataclasses.replace(term, parts=tuple(
+        part if isinstance(part, str) else with_opaque_counts(part) for part in term.parts))
+    first = term.parts[0] if term.parts else ""
+    if isinstance(first, str) and first.startswith(("COUNT { ", "size([(")):
+        return join("[once IN [1] | ", inner, "][0]")
+    return inner

@@ -22,6 +22,7 @@ SKIPPED = re.compile(r"^skipped\b.*|^.* \.\.\. skipped\b.*", re.MULTILINE)
 class Step:
     command: str
     count: int = 0  # of seeds. The command then runs for each chunk from {first} to {last}.
+    chunk: int = CHUNK
 
 
 STEPS = {
@@ -29,7 +30,8 @@ STEPS = {
        for release in ("da933b8", "a48dfe6", "775458e", "cfc64e6")},
     **{name: Step(f"tools/dev campaign {name}")
        for name in ("package", "containers", "blackbox", "disk-faults", "libraries", "applications",
-                    "neo4j", "neo4j-move", "parity", "rocks", "threads")},
+                    "neo4j-move", "parity", "rocks", "threads")},
+    "neo4j": Step("tools/dev campaign neo4j 10000 --seed {first}", 100, chunk=10),
     "neo4j-cluster": Step("tools/dev campaign neo4j 20000 --cluster"),
     "blackbox-aged": Step("tools/dev campaign blackbox 300 --aged"),
     "sanitizers": Step("tools/dev nightly sanitizers"),
@@ -134,10 +136,10 @@ class ReleaseCheck:
             return False
         while result.reached < step.count and result.seconds < COUNT_SECONDS_MAX:
             first = self.first_seed + result.reached
-            command = step.command.format(first=first, last=first + CHUNK - 1)
+            command = step.command.format(first=first, last=first + step.chunk - 1)
             if not self._timed(command, result, log):
                 return False
-            result.reached += CHUNK
+            result.reached += step.chunk
             self.save()
         return True
 

@@ -61,6 +61,11 @@ class ReleaseCheckTest(unittest.TestCase):
         file.write_text(json.dumps(results))
         self.check(1, "seeds +passed .* 1,000 of 10,000", "seeds")
 
+    def test_the_comparison_with_neo4j_takes_consecutive_seeds(self):
+        calls = self.check(1, "neo4j +passed .* 100 of 100", "neo4j")[1:]
+        seeds = [int(call.removeprefix("campaign neo4j 10000 --seed ")) for call in calls]
+        self.assertEqual(seeds, list(range(seeds[0], seeds[0] + 100, 10)))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
