@@ -292,9 +292,9 @@ class Judge:
                  if term.kind[:1].isupper() and term.children}
         source = [each for each in difference.statement.children[:1] if each.optional]  # UNWIND
         for term in parts.values():
-            for head in ([], source):
+            for head in (join(), join(*source)):
                 part = dataclasses.replace(
-                    finding.case, statements=(join(*head, "RETURN ", term, " AS v"),))
+                    finding.case, statements=(join(head, "RETURN ", term, " AS v"),))
                 neo4j, graphdb = self._run(part)
                 answer = neo4j.answers[0]
                 if "not defined" not in answer.message:

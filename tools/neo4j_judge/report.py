@@ -77,9 +77,8 @@ def describe(finding: Finding) -> str:
         if difference.aspect is Aspect.GRAPH:
             only = [line for line in own.graph if own.graph.count(line) > other.graph.count(line)]
             text = "; ".join(only[:-1] or only)[:_ANSWER_CHARACTERS_MAX]
-        elif difference.aspect is Aspect.ROWS and (
-                only := _rows_only_in(answer, difference)):
-            text = only
+        elif difference.aspect is Aspect.ROWS and (rows := _rows_only_in(answer, difference)):
+            text = rows
         else:
             text = _summary(difference.statement, answer, difference.aspect)
         lines.append(f"  {name} {text}")
