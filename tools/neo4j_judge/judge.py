@@ -271,7 +271,7 @@ class Judge:
     def _excuse_of_new_elements(self, finding: Finding) -> str:
         """Looks for Neo4j giving GraphDB's very answers if it commits after each statement.
 
-        Its scans put the uncommitted elements first, however the graph was shuffled.
+        Shuffling the graph does not move the uncommitted elements within its scans.
         """
         case = dataclasses.replace(finding.case, ending=Ending.AUTO_COMMIT)
         if finding.case.ending is Ending.AUTO_COMMIT or len(case.statements) == 1 or any(

@@ -366,12 +366,13 @@ class KnownTest(unittest.TestCase):
         equal = ("RETURN ", "9007199254740993", " = 9007199254740992.0")
         for statement, first, second, excused in [
                 (mean, column(0.5), column(1 / 6), True),
-                (mean, column(0.5), column(1e5), False),
+                (mean, column(0.5), column(0.25), False),
                 (epoch, column(-41384), column(-41385), True),
                 (epoch, column(-41385), column(-41384), False),
                 (epoch.replace(".5", ""), column(-41384), column(-41385), False),
                 (moved, day[3], day[4], True),
                 (moved, day[2], day[4], False),
+                (moved.replace("59.5", "30.5"), day[3], day[4], False),
                 (moved.replace(".5", ""), day[3], day[4], False),
                 (join(*equal), column(True), column(False), True),
                 (join(equal[0], Term((), parameter=(2**53 + 1,)), equal[2]),

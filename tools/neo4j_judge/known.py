@@ -4,6 +4,8 @@ import dataclasses
 import math
 import operator
 import re
+import statistics
+from fractions import Fraction
 from typing import Any, Callable
 
 from prod.testing.launcher.packstream import Structure
@@ -79,10 +81,17 @@ def _a_day_apart(a: Any, b: Any) -> bool:
             abs(a.fields[0] - b.fields[0]) == 1)
 
 
-def _close_beside(integer: int) -> Callable[[Any, Any], bool]:
-    """Returns a test of whether the precision of a float of that size explains two sums."""
-    return lambda a, b: (isinstance(a, float) and isinstance(b, float) and
-                         abs(a - b) <= math.ulp(integer))
+def _close_beside_integers(a: Any, b: Any) -> bool:
+    """Tells whether rounding to the precision of an integer below 2^32 explains two sums."""
+    return isinstance(a, float) and isinstance(b, float) and abs(a - b) <= 2**-20
+
+
+def _is_exact_mean(difference: Difference) -> bool:
+    """Tells whether GraphDB has averaged a list of numbers without any rounding in between."""
+    found = re.fullmatch(r"UNWIND \[([-\d., ]+)\] AS x RETURN avg\(x\)( AS v)?",
+                         difference.statement.text)
+    return found is not None and difference.graphdb.rows == [
+        [float(statistics.mean(map(Fraction, found[1].split(", "))))]]
 
 
 def _compares_large_literals(difference: Difference) -> bool:
@@ -133,10 +142,8 @@ RULES = [
          cells=lambda a, b: None not in (a, b) and float(a) == float(b)),
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
     Rule("Rounding", _ROWS, statement=r"(?=.*-214748364\d)(?=.*(sum|avg)\()",
-         cells=_close_beside(2**32)),
-    Rule("Rounding", _ROWS, statement=r"9223372036854775807.*(sum|avg)\(",
-         holds=lambda difference: "-9223372036854775808" in difference.statement.text,
-         cells=_close_beside(2**63)),
+         cells=_close_beside_integers),
+    Rule("Rounding", _ROWS, statement="9223372036854775807", holds=_is_exact_mean),
     Rule("Rounding", _ROWS, holds=_compares_large_literals),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
@@ -161,7 +168,8 @@ RULES = [
     Rule("Negative times", _ROWS, statement=r"\.epochSeconds",
          cells=lambda a, b: isinstance(b, int) and b < 0 and a == b + 1,
          holds=lambda difference: bool(_FRACTION.search(difference.statement.text))),
-    Rule("Negative times", _ROWS, statement=r"(?=.*duration).*\d\.\d", cells=_a_day_apart),
+    Rule("Negative times", _ROWS, statement=r"(?=.*duration).*(59\.\d|\.0{3,}1)",
+         cells=_a_day_apart),
     Rule("Negative times", _ROWS, statement=r"duration\.inSeconds\(", cells=_lacks_its_second),
     Rule("Old dates", _ROWS, statement=r"(?=.*'CET')(?=.*('(-0001|0000|1582)-|year: -?[01]\b))"),
     Rule("Trimming", _ROWS, statement=r"rtrim\(|TRAILING ",
