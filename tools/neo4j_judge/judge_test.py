@@ -367,6 +367,9 @@ class KnownTest(unittest.TestCase):
         for statement, first, second, excused in [
                 (mean, column(0.5), column(1 / 6), True),
                 (mean, column(0.5), column(0.25), False),
+                (mean.replace("1.5", "null"), column(0.0), column(-0.5), True),
+                (mean.replace("1.5", "0, 0").replace("(x)", "(DISTINCT x)"),
+                 column(0.0), column(-1 / 3), True),
                 (epoch, column(-41384), column(-41385), True),
                 (epoch, column(-41385), column(-41384), False),
                 (epoch.replace(".5", ""), column(-41384), column(-41385), False),

@@ -88,10 +88,13 @@ def _close_beside_integers(a: Any, b: Any) -> bool:
 
 def _is_exact_mean(difference: Difference) -> bool:
     """Tells whether GraphDB has averaged a list of numbers without any rounding in between."""
-    found = re.fullmatch(r"UNWIND \[([-\d., ]+)\] AS x RETURN avg\(x\)( AS v)?",
+    found = re.fullmatch(r"UNWIND \[((?:[-\d., ]|null)+)\] AS x RETURN avg\((DISTINCT )?x\)[ \w]*",
                          difference.statement.text)
-    return found is not None and difference.graphdb.rows == [
-        [float(statistics.mean(map(Fraction, found[1].split(", "))))]]
+    if found is None:
+        return False
+    numbers = [Fraction(each) for each in found[1].split(", ") if each != "null"]
+    exact = statistics.mean(set(numbers) if found[2] else numbers)
+    return difference.graphdb.rows == [[float(exact)]]
 
 
 def _compares_large_literals(difference: Difference) -> bool:
