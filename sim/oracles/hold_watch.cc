@@ -132,10 +132,8 @@ MaybeViolation CheckNotFenced(ShardId shard, const env::KvReader& before,
 
 // Rule M2, for an entry that stores the state of a shard.
 MaybeViolation CheckFences(ShardId shard, const env::KvReader& before, const env::KvBatch& batch) {
-  const std::string state_key = shard::StateKey(shard);
-  const auto put = std::find_if(batch.ops().rbegin(), batch.ops().rend(),
-                                [&](const env::KvBatch::Op& op) { return op.key == state_key; });
-  if (put == batch.ops().rend()) return std::nullopt;
+  const env::KvBatch::Op* const put = LastOpOn(batch, shard::StateKey(shard));
+  if (put == nullptr) return std::nullopt;
   HoldEntry entry{shard, before, batch};
   entry.state = RecordOrEmpty<v1::ShardStateRecord>(put->value);
   const v1::WriteFence& old = entry.old_state.write_fence();

@@ -33,18 +33,6 @@ bool ChangesVersions(const env::KvBatch::Op& op) {
          tag == storage::Tag::kRelationship || tag == storage::Tag::kUniqueKey;
 }
 
-// Such an entry adds keys below answered reads. No reader relies on their absence, because the set
-// is incomplete (rule X7).
-bool AdvancesKeyLoad(ShardId shard, const v1::ShardStateRecord& before, const env::KvBatch& batch) {
-  const auto stored =
-      std::ranges::find(batch.ops(), shard::StateKey(shard), &env::KvBatch::Op::key);
-  if (stored == batch.ops().end()) return false;
-  const auto after = shard::DecodeRecord<v1::ShardStateRecord>("shard state", stored->value);
-  const auto bytes = [](const v1::KeyLoad& load) { return load.SerializeAsString(); };
-  return after.ok() && !std::ranges::equal(before.indexes().key_loads(),
-                                           after->indexes().key_loads(), {}, bytes, bytes);
-}
-
 // What a transaction that may write has read.
 struct TransactionReads {
   ReadData data;
@@ -55,6 +43,15 @@ struct TransactionReads {
 };
 
 }  // namespace
+
+bool AdvancesKeyLoad(ShardId shard, const v1::ShardStateRecord& before, const env::KvBatch& batch) {
+  const env::KvBatch::Op* const stored = LastOpOn(batch, shard::StateKey(shard));
+  if (stored == nullptr) return false;
+  const auto after = shard::DecodeRecord<v1::ShardStateRecord>("shard state", stored->value);
+  const auto bytes = [](const v1::KeyLoad& load) { return load.SerializeAsString(); };
+  return after.ok() && !std::ranges::equal(before.indexes().key_loads(),
+                                           after->indexes().key_loads(), {}, bytes, bytes);
+}
 
 class ResultWatch::Impl {
  public:
@@ -126,9 +123,8 @@ class ResultWatch::Impl {
   bool IsNewEntry(ShardId group, LogIndex index, const env::KvBatch& batch) {
     Group& known = groups_[group];
     if (known.record_key.empty()) known.record_key = cluster::AppliedRecordKey(group);
-    const auto record = std::find_if(batch.ops().rbegin(), batch.ops().rend(),
-                                     [&](const auto& op) { return op.key == known.record_key; });
-    if (record == batch.ops().rend() || record->kind != env::KvBatch::Kind::kPut) return false;
+    const env::KvBatch::Op* const record = LastOpOn(batch, known.record_key);
+    if (record == nullptr || record->kind != env::KvBatch::Kind::kPut) return false;
     const absl::StatusOr<cluster::AppliedRecord> applied = cluster::DecodeApplied(record->value);
     if (!applied.ok()) return false;
     const bool is_new = index.value() >= known.terms.size();

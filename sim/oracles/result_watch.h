@@ -20,10 +20,15 @@
 
 #include <memory>
 
+#include "proto/shard.pb.h"
 #include "sim/check/history.h"
 #include "sim/world/world.h"
 
 namespace graphdb::sim {
+
+// Such an entry adds keys below answered reads. No reader relies on their absence, because the set
+// is incomplete (rule X7).
+bool AdvancesKeyLoad(ShardId shard, const v1::ShardStateRecord& before, const env::KvBatch& batch);
 
 class ResultWatch {
  public:

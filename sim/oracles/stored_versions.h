@@ -4,6 +4,7 @@
 // Deterministic thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -39,6 +40,13 @@ inline storage::KeyRange KeysOfSlots(storage::Tag tag, uint64_t first, uint64_t 
 template <typename Message>
 Message RecordOrEmpty(absl::string_view bytes) {
   return shard::DecodeRecord<Message>("record", bytes).value_or(Message());
+}
+
+// The operation that decides the value of `key`, or null. One entry may write a record repeatedly.
+inline const env::KvBatch::Op* LastOpOn(const env::KvBatch& batch, absl::string_view key) {
+  const auto& ops = batch.ops();
+  const auto last = std::ranges::find(ops.rbegin(), ops.rend(), key, &env::KvBatch::Op::key);
+  return last == ops.rend() ? nullptr : &*last;
 }
 
 inline v1::ShardStateRecord StoredState(const env::KvReader& engine, ShardId shard) {
