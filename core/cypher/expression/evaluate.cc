@@ -364,8 +364,7 @@ Result EvaluateUnary(const Expr& expr, Datum* row, EvalContext& context) {
     case ExprKind::kNegate:
       return EvaluateNegate(value);
     case ExprKind::kUnaryPlus:
-      if (!value.is_null() && !value.is_number()) return WrongType("'+' takes a number", value);
-      return value;
+      return value;  // As in Neo4j, only the type known before the run is checked.
     case ExprKind::kIsNull:
       return Datum::Boolean(value.is_null());
     case ExprKind::kIsNotNull:
