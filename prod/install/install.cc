@@ -220,7 +220,8 @@ absl::Status CheckOptions(const InstallOptions& options) {
                      "', expected an absolute path of letters, digits, '.', '-' and '_'"));
   }
   if (fs::equivalent(options.root, "/", error) && geteuid() != 0) {
-    return absl::FailedPreconditionError("only root can install; run 'sudo graphdb install'");
+    return absl::FailedPreconditionError(
+        "only root can install into /; run this command with sudo, or add --root DIR");
   }
   return absl::OkStatus();
 }

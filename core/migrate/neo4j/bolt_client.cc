@@ -78,7 +78,13 @@ absl::StatusOr<BoltClient> BoltClient::LogIn(const env::Connector& connect,
   GRAPHDB_ASSIGN_OR_RETURN(std::unique_ptr<env::ByteStream> stream, connect(address));
   BoltClient client(std::move(stream), endpoint.database);
   GRAPHDB_ASSIGN_OR_RETURN(const int version, client.Negotiate());
-  GRAPHDB_RETURN_IF_ERROR(client.Greet(endpoint, version));
+  const absl::Status greeted = client.Greet(endpoint, version);
+  if (absl::IsUnauthenticated(greeted) && endpoint.user.empty()) {
+    return absl::UnauthenticatedError(
+        "the login was refused: no password was given; use --from-password-file or set "
+        "NEO4J_PASSWORD");
+  }
+  GRAPHDB_RETURN_IF_ERROR(greeted);
   return client;
 }
 

@@ -173,6 +173,7 @@ class ImportFromTest(unittest.TestCase):
         self.neo4j.password = "pass wörd"
         check = ("import", "--dry-run", "--from")
         self.expect(1, "the login was refused", *check, self.url, NEO4J_PASSWORD="wrong")
+        self.expect(1, "no password was given; use --from-password-file", *check, self.url)
         self.expect(0, "can copy", *check, self.url, NEO4J_PASSWORD="pass wörd")
         password.write_text("\ufeffpass wörd\r\n\r\n")
         check = ("import", "--dry-run", "--from-password-file", password, "--from")
