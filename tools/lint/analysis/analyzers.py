@@ -86,7 +86,7 @@ class Analyzer:
 
 class ClangTidy(Analyzer):
     name = "clang-tidy"
-    program = "clang-tidy-19"
+    program = "clang-tidy-22"
     # Faster, as for the compiler in .bazelrc.
     environment = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}
 
