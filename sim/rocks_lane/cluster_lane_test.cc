@@ -48,6 +48,8 @@ TEST(ClusterLaneTest, TheSwarmHoldsOnRocksDb) {
   uint64_t events = 0;
   uint64_t restarts = 0;
   for (uint64_t seed = range.first; seed <= range.last; ++seed) {
+    // An assertion of RocksDB ends the process without naming the run.
+    std::fprintf(stderr, "running seed %llu\n", static_cast<unsigned long long>(seed));
     const RunResult result = RunOnRocks(seed);
     EXPECT_EQ(result.verdict, RunResult::Verdict::kOk)
         << "seed " << seed << ": " << result.oracle << ": " << result.message
