@@ -61,10 +61,11 @@ class StallWatchTest : public ::testing::Test {
   }
 
   // Adds a file to level 0 that overlaps all others.
-  absl::Status WriteAndFlush() {
+  absl::Status WriteAndFlush(bool deletes_all = false) {
     env::KvBatch batch;
     batch.Put("a", "1");
     batch.Put("z", "1");
+    if (deletes_all) batch.DeleteRange("a", "zz");
     absl::Status written = kv_->Write(ShardId(0), LogIndex(++index_), std::move(batch));
     if (!written.ok()) return written;
     std::promise<absl::Status> flushed;
@@ -113,6 +114,18 @@ TEST_F(StallWatchTest, AHardErrorOfACompactionFailsWrites) {
   while (WriteNothing().ok()) std::this_thread::yield();
   EXPECT_FALSE(kv_->Stalled());
   EXPECT_TRUE(absl::StrContains(WriteNothing().message(), "injected"));
+}
+
+// RocksDB would fail an assertion (empty_output.cc).
+TEST_F(StallWatchTest, ACompactionThatLeavesNothingMayLackSpace) {
+  Fail(rocksdb::Env::IO_LOW, rocksdb::IOStatus::NoSpace("injected"));
+  for (int files = 0; files < 4; ++files) ASSERT_EQ(WriteAndFlush(true), absl::OkStatus());
+  while (kv_->statistics().compactions == 0) std::this_thread::yield();
+  EXPECT_EQ(kv_->statistics().level0_files, 4u);
+  files_->failing = rocksdb::Env::IO_TOTAL;
+  while (kv_->statistics().level0_files > 0) std::this_thread::yield();
+  EXPECT_EQ(kv_->statistics().table_bytes, 0u);
+  EXPECT_EQ(WriteAndFlush(), absl::OkStatus());
 }
 
 // RocksDB would accept writes without end, and flush none of them.
