@@ -32,7 +32,8 @@ constexpr absl::string_view kFileHeaders =
     "frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types worker\r\n"
     "Cross-Origin-Resource-Policy: same-origin\r\n"
     "Referrer-Policy: no-referrer\r\n"
-    "Cache-Control: no-cache\r\n";
+    "Cache-Control: no-cache\r\n"
+    "Vary: Accept\r\n";
 
 // Each line of `headers` ends with CRLF.
 std::string HeadOf(absl::string_view status, absl::string_view headers,
@@ -86,8 +87,11 @@ bool Site::MayConnect(const WebRequest& request, const LocalEnd& local) const {
 }
 
 WebResponse Site::Serve(const WebRequest& request, const LocalEnd& local) const {
+  const std::string path = request.target.substr(0, request.target.find('?'));
+  const auto file = std::ranges::find(files, absl::string_view(path), &WebFile::path);
+  const bool wants_console = request.accepts_html || (file != files.end() && path != "/");
   // A key without an upgrade comes through a reverse proxy that has dropped the other headers.
-  if (files.empty() || request.has_websocket_key ||
+  if (files.empty() || !wants_console || request.has_websocket_key ||
       (request.method != "GET" && request.method != "HEAD")) {
     return PlainText("426 Upgrade Required", kNotAnUpgradeText, "Upgrade: websocket\r\n");
   }
@@ -96,8 +100,6 @@ WebResponse Site::Serve(const WebRequest& request, const LocalEnd& local) const 
       (local.has_tls || !IsListed(*this, "http://" + request.host))) {
     return PlainText("403 Forbidden", kForeignHostText);
   }
-  const std::string path = request.target.substr(0, request.target.find('?'));
-  const auto file = std::ranges::find(files, absl::string_view(path), &WebFile::path);
   if (file == files.end()) {
     return PlainText("404 Not Found", "There is no such page. The console of GraphDB is at /.\n");
   }

@@ -8,6 +8,8 @@
 //   1. A host name counts as the port's own only if the config names it or it is `localhost`,
 //      because any site can make its own name resolve to this port (DNS rebinding).
 //   2. A response contains nothing of the request, and nothing but the embedded files.
+//   3. A client that asks neither for HTML nor for a file that the page loads gets status 426, as
+//      if there were no console. Health checks may rely on that status.
 //
 // Thread-safe (plain values).
 #pragma once
@@ -37,6 +39,7 @@ struct WebRequest {
   std::vector<std::string> origins = {};  // one for each Origin header, in lower case
   std::string if_none_match = {};
   bool has_websocket_key = false;
+  bool accepts_html = false;  // by name, as a browser does when it opens a page
 };
 
 struct WebResponse {

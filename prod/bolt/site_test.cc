@@ -12,16 +12,19 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr WebFile kFiles[] = {{"/", "text/html", "\"1\"", "page"}};
+constexpr WebFile kFiles[] = {{"/", "text/html", "\"1\"", "page"},
+                              {"/app.js", "text/javascript", "\"2\"", "script"}};
 
 class SiteTest : public ::testing::Test {
  protected:
   bool Connects(const std::string& origin, const std::string& host) const {
     return site_.MayConnect({.host = host, .origins = {origin}}, local_);
   }
-  std::string StatusOf(const WebRequest& request) const {
-    return site_.Serve(request, local_).head.substr(9, 3);
+  WebResponse Open(WebRequest request) const {
+    request.accepts_html = true;
+    return site_.Serve(request, local_);
   }
+  std::string StatusOf(const WebRequest& request) const { return Open(request).head.substr(9, 3); }
 
   Site site_{{"https://proxy.example"}, "Node1.example:7687", kFiles};
   LocalEnd local_{false, {"http://10.0.0.1:7687"}};
@@ -53,14 +56,26 @@ TEST_F(SiteTest, OtherHostNamesMustBeListed) {
 }
 
 TEST_F(SiteTest, AFileComesWithItsPolicyAndIsSentOnce) {
-  const WebResponse response = site_.Serve({.target = "/?a=b", .host = "localhost"}, local_);
+  const WebResponse response = Open({.target = "/?a=b", .host = "localhost"});
   EXPECT_EQ(response.body, "page");
   EXPECT_THAT(response.head, HasSubstr("default-src 'none'"));
   EXPECT_THAT(response.head, HasSubstr("frame-ancestors 'none'"));
   const WebRequest again{.host = "localhost", .if_none_match = "\"1\""};
   EXPECT_EQ(StatusOf(again), "304");
-  EXPECT_EQ(site_.Serve(again, local_).body, "");
+  EXPECT_EQ(Open(again).body, "");
   EXPECT_EQ(StatusOf({.host = "localhost", .if_none_match = "\"0\""}), "200");
+}
+
+TEST_F(SiteTest, AClientThatDoesNotAskForHtmlIsToldToUpgrade) {
+  for (const char* host : {"localhost", "probe.example", ""}) {
+    for (const char* target : {"/", "/?a=b", "/health"}) {
+      EXPECT_THAT(site_.Serve({.target = target, .host = host}, local_).head,
+                  HasSubstr("426 Upgrade Required"));
+    }
+  }
+  EXPECT_EQ(site_.Serve({.target = "/app.js", .host = "localhost"}, local_).body, "script");
+  EXPECT_THAT(site_.Serve({.target = "/app.js", .host = "probe.example"}, local_).head,
+              HasSubstr("403 Forbidden"));
 }
 
 TEST_F(SiteTest, NothingElseIsServed) {

@@ -83,11 +83,14 @@ void async_teardown(beast::role_type, NextLayer& layer, Handler&& handler) {
 }
 
 WebRequest WebRequestOf(const http::request<http::empty_body>& parsed) {
-  WebRequest request{.method = std::string(parsed.method_string()),
-                     .target = std::string(parsed.target()),
-                     .host = absl::AsciiStrToLower(std::string(parsed[http::field::host])),
-                     .if_none_match = std::string(parsed[http::field::if_none_match]),
-                     .has_websocket_key = parsed.count(http::field::sec_websocket_key) > 0};
+  WebRequest request{
+      .method = std::string(parsed.method_string()),
+      .target = std::string(parsed.target()),
+      .host = absl::AsciiStrToLower(std::string(parsed[http::field::host])),
+      .if_none_match = std::string(parsed[http::field::if_none_match]),
+      .has_websocket_key = parsed.count(http::field::sec_websocket_key) > 0,
+      .accepts_html = absl::StrContains(
+          absl::AsciiStrToLower(std::string(parsed[http::field::accept])), "text/html")};
   const auto [begin, end] = parsed.equal_range(http::field::origin);
   for (auto header = begin; header != end; ++header) {
     request.origins.push_back(absl::AsciiStrToLower(std::string(header->value())));

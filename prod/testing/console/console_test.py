@@ -202,7 +202,8 @@ class ConsoleTest(ClusterTest):
                                               "console": "off" if node is third else "on"}}
         cluster.start()
         with self.assertRaises(urllib.error.HTTPError) as refusal:
-            urllib.request.urlopen(f"http://{bolt[third.name]}/")
+            urllib.request.urlopen(urllib.request.Request(f"http://{bolt[third.name]}/",
+                                                          headers={"Accept": "text/html"}))
         self.assertEqual(refusal.exception.code, 426)
 
         page = self.page(f"http://{bolt[first.name]}/")

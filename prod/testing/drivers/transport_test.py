@@ -216,7 +216,7 @@ class WebSocketTest(BoltPortTest):
 
     def test_other_requests_get_an_explanation(self):
         self.start()
-        status, text = self.connect().http(b"PUT / HTTP/1.0\r\n\r\n")
+        status, text = self.connect().http(b"GET / HTTP/1.0\r\n\r\n")
         self.assertEqual(status, 426)
         self.assertIn("Bolt port of GraphDB", text)
         self.assertTrue(self.connect().http(b"HEAD / HTTP/1.1\r\n\r\n")[1].endswith("\r\n\r\n"))
