@@ -84,7 +84,8 @@ Shell::Shell(Invocation& call, client::Client* client, client::Cancellation* can
       cancellation_(cancellation),
       interactive_(options.interactive),
       demo_(options.demo),
-      timing_(options.interactive) {}
+      timing_(options.interactive),
+      paging_(options.demo != nullptr) {}
 
 bool Shell::IsBareCommand(absl::string_view text) {
   const std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(text));

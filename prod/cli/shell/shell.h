@@ -71,7 +71,8 @@ class Shell {
   demo::Channel* const demo_;
   client::Client* impatient_client_ = nullptr;  // for :sysinfo
   bool timing_;
-  bool paging_ = true;
+  // Off at first, except in the demo: a program that types into a terminal would wait forever.
+  bool paging_;
   bool exited_ = false;
   v1::MapValue parameters_;
   // After an error it stays, closed, until :rollback, so that the statements that follow do not

@@ -85,6 +85,8 @@ class ShellTest(ClusterTest):
         def rows(count):
             return shell.run(f"UNWIND range(1, {count}) AS i RETURN i;\r")
         shell = self.terminal(PAGER="sed 's/^/paged /; 40q'")
+        self.assertNotIn("paged", rows(50))
+        shell.type(":pager on\r")
         self.assertIn("\n19\n(19 rows)\nTime", rows(19))
         self.assertIn("\npaged 20\npaged (20 rows)\nTime", rows(20))
         # The pager ends before it has read everything, also while rows still arrive.
@@ -92,6 +94,7 @@ class ShellTest(ClusterTest):
         shell.type(":pager off\r")
         self.assertNotIn("paged", rows(50))
         shell = self.terminal(PAGER="no-such-pager")
+        shell.type(":pager on\r")
         self.assertIn("\n50\n(50 rows)", rows(50))
 
     def test_parameters_transactions_and_files(self):
