@@ -26,8 +26,8 @@
 
 namespace graphdb::sim {
 
-// Such an entry adds keys below answered reads. No reader relies on their absence, because the set
-// is incomplete (rule X7).
+// Whether the batch continues a load of keys. Such a batch may add keys below answered reads: the
+// set is still incomplete, so no reader relies on their absence (rule X7).
 bool AdvancesKeyLoad(ShardId shard, const v1::ShardStateRecord& before, const env::KvBatch& batch);
 
 class ResultWatch {
