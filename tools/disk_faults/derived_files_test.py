@@ -29,6 +29,17 @@ CSV = "".join(f"{number}\n" for number in range(100_000, 120_000)).encode()
 DAMAGED = "the file of the read cache is damaged"
 
 
+def is_complete(saved):
+    """The file grows by frames, and the image ends with a marked one (saved_records.cc)."""
+    content, offset = saved.read_bytes() if saved.exists() else b"", 0
+    while offset + 8 <= len(content):
+        size = int.from_bytes(content[offset:offset + 4], "little")
+        if size >> 31:
+            return True
+        offset += 8 + size
+    return False
+
+
 class CsvHandler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(200)
@@ -76,7 +87,7 @@ class DerivedFilesTest(unittest.TestCase):
         """Waits until the image is saved, because that would also find the damage."""
         self.await_cache()
         saved = self.node.home / "data/read-cache"
-        eventually("the cache is saved", lambda: saved.exists() and saved.stat().st_size > 10_000)
+        eventually("the cache is saved", lambda: is_complete(saved))
         links = Path(f"/proc/{self.node.pid()}/fd").iterdir()
         return next(link for link in links if "read-cache.tmp" in os.path.realpath(link))
 
