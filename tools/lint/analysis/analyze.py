@@ -97,7 +97,7 @@ def cache_entry(analyzer: Analyzer, version: bytes, path: str) -> Path:
     return analyzer.cache / f"{analyzer.name}-{digest.hexdigest()}"
 
 
-def analyze(analyzer: Analyzer, paths: list[str], jobs: int) -> bool:
+def analyze(analyzer: Analyzer, paths: list[str], jobs: int, idle: bool) -> bool:
     """Prints the findings and a summary line; returns whether all files are clean."""
     started = time.monotonic()
     taken = [path for path in paths if analyzer.takes(path)]
@@ -109,9 +109,12 @@ def analyze(analyzer: Analyzer, paths: list[str], jobs: int) -> bool:
     waiting = [path for path, entry in entries.items() if not entry.exists()]
     if waiting:
         analyzer.prepare()
+    groups = analyzer.groups(waiting)
+    if idle:  # There is little idle time, and an unfinished group leaves nothing in the cache.
+        groups, jobs = sorted(groups, key=len), 1
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-        checked = pool.map(analyzer.check, analyzer.groups(waiting))
+        checked = pool.map(analyzer.check, groups)
         for path, findings in (item for group in checked for item in group.items()):
             if findings:
                 failed += 1
@@ -161,7 +164,8 @@ def main() -> int:
     for kind in kinds:
         if shutil.which(kind.program) is None:
             parser.error(f"{kind.program} is not installed; tools/test installs it")
-    clean = all([analyze(kind(root, cache, new), paths, max(options.jobs, 1)) for kind in kinds])
+    clean = all([analyze(kind(root, cache, new), paths, max(options.jobs, 1), options.idle)
+                 for kind in kinds])
     if not clean:
         print(f"A file of {_RELEASE} that was moved stays exempt: run analyze.py --update-exempt.")
     return 0 if clean else 1
