@@ -92,7 +92,14 @@ Task<absl::Status> ProbeAll(const Context& context, StoreRef store, std::string 
   request.mutable_probe_target()->set_url(url);
   request.mutable_probe_target()->set_token(probed->token);
   const std::vector<NodeId> nodes = OtherPeers(context.options);
-  std::vector<Completion<control::NodeAnswer>> answers = context.AskAll(request, kProbeWithin);
+  // A second probe on this node could write the same name at the same time.
+  std::vector<Completion<control::NodeAnswer>> answers(context.options.peers.size());
+  for (const NodeId node : nodes) {
+    Spawn(context.AskNode(node, request, kProbeWithin),
+          [answer = answers[node.value()]](control::NodeAnswer given) mutable {
+            answer.Resolve(std::move(given));
+          });
+  }
   const absl::StatusOr<MissingRights> own = co_await ProbeRights(context, store);
   if (!own.ok()) co_return TargetError(url, context.identity.node, own.status().message());
   probed->own = *own;

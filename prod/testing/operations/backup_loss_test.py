@@ -145,6 +145,8 @@ class BackupLossTest(ClusterTest):
         self.assertRegex(started.stderr, r"(?s)warning: node\d cannot list.*cannot delete")
         self.assertEqual(len(wait_current(cluster)["warnings"]), 2)
         self.assertEqual(len(puts), len(set(puts)), "a name was written twice")
+        probing_nodes = [path.split("-")[-2] for path in puts if "/target-probe-" in path]
+        self.assertEqual(sorted(probing_nodes), ["0", "1", "2"])
         eventually("the metric says so", lambda: metric(cluster.nodes[1], "missing_rights") == 2)
         limited.clear()
         cluster.cli("exec", "CREATE ()")
