@@ -93,13 +93,8 @@ Task<absl::Status> ProbeAll(const Context& context, StoreRef store, std::string 
   request.mutable_probe_target()->set_token(probed->token);
   const std::vector<NodeId> nodes = OtherPeers(context.options);
   // A second probe on this node could write the same name at the same time.
-  std::vector<Completion<control::NodeAnswer>> answers(context.options.peers.size());
-  for (const NodeId node : nodes) {
-    Spawn(context.AskNode(node, request, kProbeWithin),
-          [answer = answers[node.value()]](control::NodeAnswer given) mutable {
-            answer.Resolve(std::move(given));
-          });
-  }
+  std::vector<Completion<control::NodeAnswer>> answers =
+      context.AskAll(request, kProbeWithin, /*except=*/context.options.self);
   const absl::StatusOr<MissingRights> own = co_await ProbeRights(context, store);
   if (!own.ok()) co_return TargetError(url, context.identity.node, own.status().message());
   probed->own = *own;

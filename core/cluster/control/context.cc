@@ -36,9 +36,14 @@ Task<NodeAnswer> Context::AskNode(NodeId node, v1::NodeRequest request, Duration
 }
 
 std::vector<Completion<NodeAnswer>> Context::AskAll(const v1::NodeRequest& request,
-                                                    Duration timeout) const {
+                                                    Duration timeout,
+                                                    std::optional<NodeId> except) const {
   std::vector<Completion<NodeAnswer>> answers(options.peers.size());
   for (uint32_t i = 0; i < options.peers.size(); ++i) {
+    if (NodeId(i) == except) {
+      answers[i].Resolve(absl::UnavailableError("the node was not asked"));
+      continue;
+    }
     Spawn(AskNode(NodeId(i), request, timeout),
           [answer = answers[i]](NodeAnswer given) mutable { answer.Resolve(std::move(given)); });
   }

@@ -92,9 +92,9 @@ struct Context {
   std::string NodeName(NodeId node) const;
   Task<NodeAnswer> AskNode(NodeId node, v1::NodeRequest request, Duration timeout) const;
   // Asks all nodes at once. The answers are by node number, with an error for each number that
-  // is not in use.
-  std::vector<Completion<NodeAnswer>> AskAll(const v1::NodeRequest& request,
-                                             Duration timeout) const;
+  // is not in use, and for `except`, which is not asked.
+  std::vector<Completion<NodeAnswer>> AskAll(const v1::NodeRequest& request, Duration timeout,
+                                             std::optional<NodeId> except = {}) const;
   // A linearizable read of the meta group's state. With a scope, a large schema is partial.
   Task<absl::StatusOr<v1::MetaStateView>> MetaState(std::optional<v1::IndexScope> scope = {}) const;
 };
