@@ -136,7 +136,9 @@ expect 0 $'total  OVER BUDGET\n1 passed, 0 failed' gate --quick
 expect 0 "GRAPHDB_SEEDS=1..9 -- //sim/..." gate --only sim --quick --seeds 1..9
 VERDICT=FAILED expect 1 "1 passed, 1 failed" gate --quick
 expect 1 "" test -e "$tmp/tidied"
-expect 0 "--test_tag_filters=-quick_only,-manual" gate --only sim
+expect 0 "--test_tag_filters=-quick_only,-manual,-long --build_tag_filters=-long" gate --only sim
+expect 0 "=-quick_only,-manual --test_env=GRAPHDB_LONG=1" gate --only sim --long
+expect 2 "exclude each other" gate --quick --long
 
 # As root: update comes first, nothing is asked, a failure stops the command.
 stand_in id 'echo 0'

@@ -31,8 +31,10 @@ namespace graphdb::sim {
 namespace {
 
 constexpr uint64_t kGateSeed = 24;
-constexpr uint64_t kGatePlans = 100;
-constexpr uint64_t kGateLivePlans = 40;
+constexpr uint64_t kGatePlans = 24;
+constexpr uint64_t kGateLivePlans = 12;
+constexpr uint64_t kLongPlans = 100;
+constexpr uint64_t kLongLivePlans = 40;
 constexpr uint64_t kPlansForShare = 100;
 
 struct Arguments {
@@ -265,6 +267,10 @@ bool SetArgument(absl::string_view flag, const std::string& value) {
 
 // False: bad usage.
 bool ReadArguments(int argc, char** argv) {
+  if (std::getenv("GRAPHDB_LONG") != nullptr) {
+    arguments.plans = kLongPlans;
+    arguments.live_plans = kLongLivePlans;
+  }
   if (const char* plans = std::getenv("GRAPHDB_PLANS")) {
     if (!SetArgument("--plans", plans)) return false;
   }

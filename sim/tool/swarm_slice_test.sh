@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# Runs the first 2,000 seeds of the default swarm profile. A second process repeats 300 of them
-# backwards and compares the hashes. With GRAPHDB_SEEDS=A..B, both run that whole range.
+# Runs the first 300 seeds of the default swarm profile. A second process repeats 60 of them
+# backwards and compares the hashes. With GRAPHDB_LONG, the numbers are 2,000 and 300. With
+# GRAPHDB_SEEDS=A..B, both run that whole range.
 # With --short, it runs the first 200 seeds, or that range, once.
 set -u
 sim=$1 short=${2:-}
-seeds=${GRAPHDB_SEEDS:-1..2000}
-[ -z "$short" ] || seeds=${GRAPHDB_SEEDS:-1..200}
-repeated=${GRAPHDB_SEEDS:-1..300}
+seeds=1..300 repeated=1..60
+[ -z "${GRAPHDB_LONG:-}" ] || seeds=1..2000 repeated=1..300
+[ -z "$short" ] || seeds=1..200
+seeds=${GRAPHDB_SEEDS:-$seeds} repeated=${GRAPHDB_SEEDS:-$repeated}
 hashes=$TEST_TMPDIR/hashes
 # What a person needs of a failure: tools/test --out collects it beside the plans.
 kept=${TEST_UNDECLARED_OUTPUTS_DIR:-$TEST_TMPDIR}/swarm.replay

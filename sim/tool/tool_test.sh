@@ -108,7 +108,7 @@ expect 1 '^verdict: FAILED graph-symmetry' -- run --scenario shrunk.txt --mutate
 grep -q '^# mutant: toy.edges$' shrunk.txt && grep -q '^# oracle: graph-symmetry$' shrunk.txt ||
   { echo "FAILED: the head"; cat shrunk.txt; failures=$((failures + 1)); }
 expect 0 '^# oracle: check$' -- shrink --swarm --seed 1 --mutate=toy.check --seconds 60
-expect 0 '^# oracle: check$' \
+[ -z "${GRAPHDB_LONG:-}" ] || expect 0 '^# oracle: check$' \
   -- shrink --swarm --seed 1 --mutate=toy.hang --seconds 1
 # Stopped, it writes the smallest so far.
 "$sim" shrink --swarm --seed 1 --mutate=toy.storm --seconds 0 --out half.txt 2>half.log &

@@ -2,6 +2,7 @@
 // simulator compares, without cluster and faults, some thousand statements a second.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <set>
 #include <string>
 
@@ -15,8 +16,8 @@
 namespace graphdb::sim {
 namespace {
 
-constexpr uint64_t kGraphs = 400;
-constexpr uint64_t kWideGraphs = 200;
+const uint64_t kGraphs = std::getenv("GRAPHDB_LONG") != nullptr ? 400 : 120;
+const uint64_t kWideGraphs = kGraphs / 2;
 constexpr int kStatements = 100;  // on each
 
 void AddRows(const cypher::QueryResult& result, v1::QueryRows* rows) {

@@ -167,6 +167,7 @@ def graphdb_cc_benchmark(name, deps = [], **kwargs):
     graphdb_cc_binary(
         name = name,
         deps = deps + ["//tools/third_party:benchmark_main"],
+        tags = ["long"],
         testonly = True,
         **kwargs
     )
@@ -176,6 +177,7 @@ def graphdb_cc_benchmark(name, deps = [], **kwargs):
         args = ["$(rootpath :" + name + ")"],
         data = [":" + name],
         size = "small",
+        tags = ["long"],
     )
 
 def graphdb_fuzz_test(name, srcs, corpus, deps = [], **kwargs):
@@ -200,23 +202,24 @@ def graphdb_fuzz_test(name, srcs, corpus, deps = [], **kwargs):
         **kwargs
     )
 
-def graphdb_two_process_test(name, program, args = [], data = [], size = "medium", **kwargs):
+def graphdb_two_process_test(name, program, args = [], data = [], size = "medium", once_in_gate = False, **kwargs):
     """Runs the program twice as fresh processes and compares its trace= lines (net N4)."""
     native.sh_test(
         name = name,
         srcs = ["//tools/lint:two_process"],
-        args = ["$(rootpath %s)" % program] + args,
+        args = (["--once-in-gate"] if once_in_gate else []) + ["$(rootpath %s)" % program] + args,
         data = [program] + data,
         size = size,
         **kwargs
     )
 
 def graphdb_scenario_tests(files):
-    """Each scenario file of this package is run by the simulator twice, and at the newest version.
+    """Each scenario file of this package is a test, which runs it in the simulator.
 
-    tools/test --quick runs it once instead.
+    tools/test --long repeats it in a second process, and at the newest version.
+    tools/test --quick runs all files in one test instead.
     """
-    for name, version, tags in [("newest_version_test", "newest", []), ("once_test", "own", ["quick_only"])]:
+    for name, version, tags in [("newest_version_test", "newest", ["long"]), ("once_test", "own", ["quick_only"])]:
         native.sh_test(
             name = name,
             size = "medium",
@@ -237,5 +240,6 @@ def graphdb_scenario_tests(files):
                 "--log=none",
             ],
             data = [file],
+            once_in_gate = True,
             program = "//sim/tool:graphdb-sim",
         )

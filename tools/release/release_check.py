@@ -30,7 +30,7 @@ STEPS = {
        for release in ("da933b8", "a48dfe6", "775458e", "cfc64e6")},
     **{name: Step(f"tools/dev campaign {name}")
        for name in ("package", "containers", "blackbox", "disk-faults", "libraries", "applications",
-                    "neo4j-move", "parity", "rocks", "threads")},
+                    "neo4j-move", "parity", "rocks", "threads", "long-tests")},
     "neo4j": Step("tools/dev campaign neo4j 10000 --seed {first}", 100, chunk=10),
     "neo4j-cluster": Step("tools/dev campaign neo4j 20000 --cluster"),
     "blackbox-aged": Step("tools/dev campaign blackbox 300 --aged"),

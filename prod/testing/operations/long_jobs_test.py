@@ -5,6 +5,7 @@ import re
 import signal
 
 from cluster import SERVER, ClusterTest, eventually, main
+from prod.testing.launcher.cases import long_only
 from prod.testing.launcher.nodes import attempt
 
 ENDLESS = ("UNWIND range(1, 1000000000) AS i CALL (i) {{ CALL apoc.util.sleep(5) "
@@ -54,6 +55,7 @@ class LongJobsTest(ClusterTest):
         process = self.spawn_cli(cluster, cluster.nodes[0], "exec", ENDLESS.format(label="P"))
         self.await_progress(cluster)
 
+    @long_only
     def test_a_detach_delete_above_the_limit_names_a_statement_that_works(self):
         cluster = self.cluster(1)
         cluster.start()
