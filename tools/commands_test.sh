@@ -136,7 +136,10 @@ expect 0 $'total  OVER BUDGET\n1 passed, 0 failed' gate --quick
 expect 0 "GRAPHDB_SEEDS=1..9 -- //sim/..." gate --only sim --quick --seeds 1..9
 VERDICT=FAILED expect 1 "1 passed, 1 failed" gate --quick
 expect 1 "" test -e "$tmp/tidied"
-expect 0 "--test_tag_filters=-quick_only,-manual,-long --build_tag_filters=-long" gate --only sim
+expect 0 "=-quick_only,-manual,-long_only --build_tag_filters=-long_only" gate --only sim
+# Bazel also matches a filter of tags against each test's size and timeout.
+implied='small|medium|large|enormous|short|moderate|long|eternal'
+expect 1 "" grep -E "tag_filters=[^ ]*\b($implied)\b" "$root/tools/test"
 expect 0 "=-quick_only,-manual --test_env=GRAPHDB_LONG=1" gate --only sim --long
 expect 2 "exclude each other" gate --quick --long
 

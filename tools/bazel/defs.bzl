@@ -167,7 +167,7 @@ def graphdb_cc_benchmark(name, deps = [], **kwargs):
     graphdb_cc_binary(
         name = name,
         deps = deps + ["//tools/third_party:benchmark_main"],
-        tags = ["long"],
+        tags = ["long_only"],
         testonly = True,
         **kwargs
     )
@@ -177,7 +177,7 @@ def graphdb_cc_benchmark(name, deps = [], **kwargs):
         args = ["$(rootpath :" + name + ")"],
         data = [":" + name],
         size = "small",
-        tags = ["long"],
+        tags = ["long_only"],
     )
 
 def graphdb_fuzz_test(name, srcs, corpus, deps = [], **kwargs):
@@ -219,7 +219,7 @@ def graphdb_scenario_tests(files):
     tools/test --long repeats it in a second process, and at the newest version.
     tools/test --quick runs all files in one test instead.
     """
-    for name, version, tags in [("newest_version_test", "newest", ["long"]), ("once_test", "own", ["quick_only"])]:
+    for name, version, tags in [("newest_version_test", "newest", ["long_only"]), ("once_test", "own", ["quick_only"])]:
         native.sh_test(
             name = name,
             size = "medium",
