@@ -2,6 +2,7 @@
 
 A budget is the sum of the elapsed times of a folder's tests, on two cores and with three tests at
 once. It is only reported, because the speed and load of a machine must not fail a test.
+The budgets are those of the gate, so tools/test --long exceeds them.
 """
 
 import collections
@@ -10,17 +11,17 @@ import collections
 _BUDGETS = {
     "": 30,
     "core": 280,
-    "prod": 110,
-    "prod/testing": 280,
-    "prod/testing/compat": 260,
-    "prod/testing/drivers": 510,
-    "prod/testing/loading": 120,
-    "prod/testing/operations": 740,
-    "scenarios": 600,
-    "sim": 870,
-    "tools": 580,
+    "prod": 230,
+    "prod/testing": 190,
+    "prod/testing/compat": 170,
+    "prod/testing/drivers": 260,
+    "prod/testing/loading": 180,
+    "prod/testing/operations": 480,
+    "scenarios": 360,
+    "sim": 400,
+    "tools": 260,
     "tools/demo.d": 350,
-    "tools/lint": 370,
+    "tools/lint": 620,
 }
 # For all tests of tools/test --quick together.
 _QUICK_BUDGET = 450
