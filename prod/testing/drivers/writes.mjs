@@ -1,6 +1,7 @@
 // The clients of writes_test.py. Each URL is that of one node.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, eventually, fails, run, urls, valueOf } from './application.mjs';
 
 const nodes = urls.map((url) => connect(url));
@@ -167,12 +168,17 @@ await run({
         await session.close();
       }
     })();
+    // The listings overlap, because each waits 0.8 s for the node that is down.
+    const listings = [];
     let shown;
     while (running && !shown) {
-      shown = await one(`SHOW TRANSACTIONS YIELD status, conflicts, waitingFor
-                         WHERE status STARTS WITH 'Blocked' RETURN [status, conflicts, waitingFor]`);
+      listings.push(one(`SHOW TRANSACTIONS YIELD status, conflicts, waitingFor
+                         WHERE status STARTS WITH 'Blocked' RETURN [status, conflicts, waitingFor]`)
+        .then((row) => { shown ??= row; }));
+      await sleep(100);
     }
-    await Promise.all([slow, counter]);
+    await Promise.all([slow, counter, ...listings]);
+    assert.ok(shown, 'no listing showed a blocked statement');
     assert.match(shown[0], /^Blocked by: \[node\d-transaction-\d+\]$/);
     assert.ok(shown[1] >= 1n);
     assert.match(shown[2], /^node \d+ on shard \d+$/);
