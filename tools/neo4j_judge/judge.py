@@ -130,10 +130,11 @@ class Judge:
         if finding.difference.aspect in _STATIC:
             return ""
         if finding.case.graph is None:
-            return self._excuse_of_part(finding) or self._excuse_of_other_value(finding)
+            return (self._excuse_of_defect(finding) or self._excuse_of_part(finding) or
+                    self._excuse_of_other_value(finding))
         try:
             return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
-                    self._excuse_of_count(finding) or self._excuse_of_index(finding) or
+                    self._excuse_of_defect(finding) or self._excuse_of_index(finding) or
                     self._excuse_of_order(finding) or self._excuse_of_plan(finding) or
                     self._excuse_of_ties(finding) or self._excuse_of_new_elements(finding) or
                     self._excuse_without_later_statements(finding))
@@ -176,13 +177,16 @@ class Judge:
         return all(each.aspect in _STATIC or known.rule_for(each)
                    for each in differences(finding.case, neo4j, finding.graphdb))
 
-    def _excuse_of_count(self, finding: Finding) -> str:
-        """Looks for a wrong plan of Neo4j for a condition on the count of a pattern."""
+    def _excuse_of_defect(self, finding: Finding) -> str:
+        """Looks for Neo4j giving GraphDB's very answer once a rewrite avoids a known defect."""
         case = finding.case
-        opaque = tuple(map(variants.with_opaque_counts, case.statements))
-        agrees = ([each.text for each in opaque] != [each.text for each in case.statements] and
-                  self._neo4j_agrees_in(dataclasses.replace(case, statements=opaque), finding))
-        return _LISTED + known.COUNTS if agrees else ""
+        for entry, rewrite in known.REWRITES.items():
+            variant = dataclasses.replace(case, statements=tuple(map(rewrite, case.statements)))
+            changed = any(before.render()[0] != after.render()[0]
+                          for before, after in zip(case.statements, variant.statements))
+            if changed and self._neo4j_agrees_in(variant, finding):
+                return _LISTED + entry
+        return ""
 
     def _excuse_of_index(self, finding: Finding) -> str:
         """After a search in an index, Neo4j may return the sought value for the stored one."""
@@ -310,7 +314,8 @@ class Judge:
                 return _UNSPECIFIED_ERROR
             # After a null argument, GraphDB may skip the faulty one and meet a second mistake.
             if (difference.aspect is Aspect.ERROR and answer.message == difference.neo4j.message and
-                    "(null, " in difference.statement.text):
+                    "(null, " in difference.statement.text and self._both_fail_like_graphdb(
+                        variants.with_null_for(term, difference.statement), finding)):
                 return _LISTED + known.UNUSED_ARGUMENTS
             if difference.aspect is Aspect.ACCEPTED or (
                     difference.aspect is Aspect.REFUSED and
@@ -327,7 +332,10 @@ class Judge:
             for simplest in case.grammar.simplest(leaf.kind) if not leaf.children else ():
                 statement = difference.statement.mapped(
                     lambda each: simplest if each is leaf else each)
-                outcomes = self._run(dataclasses.replace(case, statements=(statement,)))
-                if all(each.answers[0].error == difference.graphdb.error for each in outcomes):
+                if self._both_fail_like_graphdb(statement, finding):
                     return _UNSPECIFIED_ERROR
         return ""
+
+    def _both_fail_like_graphdb(self, statement: Term, finding: Finding) -> bool:
+        outcomes = self._run(dataclasses.replace(finding.case, statements=(statement,)))
+        return all(each.answers[0].error == finding.difference.graphdb.error for each in outcomes)

@@ -288,6 +288,28 @@ class JudgeTest(unittest.TestCase):
                     lambda case, ran: column(2))
                 self.assertEqual(judge.examine(reading) is None, excused, text)
 
+    def test_defect_in_an_expression_is_an_excuse_only_if_neo4j_agrees_without_it(self):
+        span = join("duration('-PT23H59M59.5S')", kind="Duration")
+        for term, rewritten in (
+                (join(literal("Int", 2**53 + 1), " = 9007199254740992.0"), "$p0 ="),
+                (join("date('1970-01-05') + ", span, kind="Date"), "+ [span IN [duration("),
+                (join("'' =~ '(?m)' + ", literal("Anchor", "^")), r"'(?:\\A|^)'")):
+            for plain_answer, excused in ((2, True), (1, False), (3, False)):
+                judge = self.judge(lambda case, text: column(
+                    plain_answer if rewritten in case.statements[0].render()[0] else 1),
+                    lambda case, text: column(2))
+                self.assertEqual(judge.examine(case(join("RETURN ", term))) is None, excused,
+                                 term.text)
+
+    def test_second_mistake_after_a_null_argument_must_be_one_for_neo4j_too(self):
+        faulty = join("abs(", literal("Str", "a"), ")", kind="Int")
+        first, second = Answer(error=SYNTAX, message="abs"), Answer(error=ARGUMENT)
+        whole = case(join("RETURN outer(left(null, ", faulty, "))"))
+        for without_first, excused in ((second, True), (column(None), False)):
+            judge = self.judge(lambda case, text: first if "abs(" in text else without_first,
+                               lambda case, text: second if "outer(" in text else first)
+            self.assertEqual(judge.examine(whole) is None, excused)
+
     def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):
         reading = Case(writes.GRAMMAR, (join("OPTIONAL MATCH p = (n) WHERE n.b RETURN p"),),
                        random_graph("1"))
@@ -342,7 +364,7 @@ class KnownTest(unittest.TestCase):
         section = (ROOT / known.MANUAL).read_text().partition("\n## Differences\n")[2]
         entries = re.findall(r"^\| \[?([^|\]]+?)(?:\]\S+)? \|", section, re.MULTILINE)
         for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS, known.OPTIONAL_PATHS,
-                      known.COUNTS, known.INDEXED_VALUES,
+                      known.INDEXED_VALUES, *known.REWRITES,
                       *(rule.entry for rule in known.RULES)):
             self.assertEqual(entries.count(entry), 1, entry)
 
@@ -361,9 +383,6 @@ class KnownTest(unittest.TestCase):
         step = Answer(error=ARGUMENT, message="Step argument to 'range()' cannot be zero")
         mean = "UNWIND [9223372036854775807, -9223372036854775808, 1.5] AS x RETURN avg(x)"
         epoch = "RETURN datetime('1969-12-31T12:30:15.5').epochSeconds"
-        moved = "RETURN date('1970-01-05') + duration('-PT23H59M59.5S')"
-        day = [column(Structure(values.DATE, [days])) for days in range(5)]
-        equal = ("RETURN ", "9007199254740993", " = 9007199254740992.0")
         for statement, first, second, excused in [
                 (mean, column(0.5), column(1 / 6), True),
                 (mean, column(0.5), column(0.25), False),
@@ -373,13 +392,6 @@ class KnownTest(unittest.TestCase):
                 (epoch, column(-41384), column(-41385), True),
                 (epoch, column(-41385), column(-41384), False),
                 (epoch.replace(".5", ""), column(-41384), column(-41385), False),
-                (moved, day[3], day[4], True),
-                (moved, day[2], day[4], False),
-                (moved.replace("59.5", "30.5"), day[3], day[4], False),
-                (moved.replace(".5", ""), day[3], day[4], False),
-                (join(*equal), column(True), column(False), True),
-                (join(equal[0], Term((), parameter=(2**53 + 1,)), equal[2]),
-                 column(True), column(False), False),
                 (projection + ".a", column(1), column(None), True),
                 (projection + ".a", column(1), column(2), False),
                 (projection + ".b", column(1), column(None), False),

@@ -9,14 +9,20 @@ from fractions import Fraction
 from typing import Any, Callable
 
 from prod.testing.launcher.packstream import Structure
+from tools.neo4j_judge import variants
 from tools.neo4j_judge.compare import Aspect, Difference
-from tools.neo4j_judge.values import DATE, DURATION, TIME, show
+from tools.neo4j_judge.values import DURATION, TIME, show
 
 MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
 DELETED_ELEMENTS, OPTIONAL_PATHS = "Deleted elements", "Optional paths"
-COUNTS, INDEXED_VALUES = "Counts of patterns", "Indexed values"
+INDEXED_VALUES = "Indexed values"
+# Each rewrite keeps the meaning of a statement, but avoids the entry's defect of Neo4j.
+REWRITES = {"Counts of patterns": variants.with_opaque_counts,
+            "Rounding": variants.with_large_integer_as_parameter,
+            "Negative times": variants.with_whole_seconds_for_dates,
+            "Regular expressions": variants.with_explicit_start_of_text}
 _FRACTION = re.compile(r"\d\.\d|(milli|micro|nano)second|[mM]illis")
 _NANOS_APART_MAX = 1000
 _NANOS_OF_FIELDS = (2_629_746 * 10**9, 86_400 * 10**9, 10**9, 1)  # a month has its average length
@@ -76,11 +82,6 @@ def _lacks_its_second(a: Any, b: Any) -> bool:
             b.fields[:3] == [0, 0, -1] and a.fields == [0, 0, 0, b.fields[3]])
 
 
-def _a_day_apart(a: Any, b: Any) -> bool:
-    return (all(isinstance(each, Structure) and each.tag == DATE for each in (a, b)) and
-            abs(a.fields[0] - b.fields[0]) == 1)
-
-
 def _close_beside_integers(a: Any, b: Any) -> bool:
     """Tells whether rounding to the precision of an integer below 2^32 explains two sums."""
     return isinstance(a, float) and isinstance(b, float) and abs(a - b) <= 2**-20
@@ -95,13 +96,6 @@ def _is_exact_mean(difference: Difference) -> bool:
     numbers = [Fraction(each) for each in found[1].split(", ") if each != "null"]
     exact = statistics.mean(set(numbers) if found[2] else numbers)
     return difference.graphdb.rows == [[float(exact)]]
-
-
-def _compares_large_literals(difference: Difference) -> bool:
-    """Neo4j compares two literals as floats, but compares parameters and variables exactly."""
-    text, odd, even = difference.statement.render()[0], "9007199254740993", r"9007199254740992\.0"
-    return any(re.search(f"{a} (=|<>) {b}|CASE {a} WHEN .*{b}", text)
-               for a, b in ((odd, even), (even, odd)))
 
 
 def _close_as_float32(a: Any, b: Any) -> bool:
@@ -147,7 +141,6 @@ RULES = [
     Rule("Rounding", _ROWS, statement=r"(?=.*-214748364\d)(?=.*(sum|avg)\()",
          cells=_close_beside_integers),
     Rule("Rounding", _ROWS, statement="9223372036854775807", holds=_is_exact_mean),
-    Rule("Rounding", _ROWS, holds=_compares_large_literals),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
     Rule("Overflow", _REFUSED, graphdb=r"abs\(\) overflows|sum\(\) needs more|result of / needs"),
@@ -171,8 +164,6 @@ RULES = [
     Rule("Negative times", _ROWS, statement=r"\.epochSeconds",
          cells=lambda a, b: isinstance(b, int) and b < 0 and a == b + 1,
          holds=lambda difference: bool(_FRACTION.search(difference.statement.text))),
-    Rule("Negative times", _ROWS, statement=r"(?=.*duration).*(59\.\d|\.0{3,}1)",
-         cells=_a_day_apart),
     Rule("Negative times", _ROWS, statement=r"duration\.inSeconds\(", cells=_lacks_its_second),
     Rule("Old dates", _ROWS, statement=r"(?=.*'CET')(?=.*('(-0001|0000|1582)-|year: -?[01]\b))"),
     Rule("Trimming", _ROWS, statement=r"rtrim\(|TRAILING ",
@@ -201,8 +192,6 @@ RULES = [
          neo4j="^Invalid Regex: (Illegal repetition|Unclosed character class)"),
     Rule("Regular expressions", _ROWS, statement=r"[^ -~].* =~ .*\\\\[bB]"),
     Rule("Regular expressions", _ROWS, statement=r"\\[nr].* =~ .*(\$|\^|\\\\Z)'"),
-    Rule("Regular expressions", _ROWS, statement=r"(''|, 0\)).* =~ .*\(\?\w*m.*\^",
-         cells=lambda a, b: (a, b) == (False, True)),
 
     Rule("Writes after batches", (Aspect.REFUSED, Aspect.ERROR, Aspect.GRAPH),
          graphdb="can write only inside"),

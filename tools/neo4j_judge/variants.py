@@ -4,8 +4,13 @@ import dataclasses
 import re
 from typing import Callable
 
-from tools.neo4j_judge.terms import Term, join, series
+from tools.neo4j_judge.terms import Term, join, literal, series
 from tools.neo4j_judge.writes import PATTERN
+
+_LEAST_INEXACT_INTEGER = 2**53 + 1
+_ROUNDED_TOWARD_ZERO = (
+    "CASE WHEN span.seconds < 0 AND span.nanosecondsOfSecond > 0"
+    " THEN span + duration({nanoseconds: 1000000000 - span.nanosecondsOfSecond}) ELSE span END")
 
 
 def with_reversed_rows(statement: Term) -> Term:
@@ -115,3 +120,34 @@ def with_opaque_counts(term: Term) -> Term:
     if isinstance(first, str) and first.startswith(("COUNT { ", "size([(")):
         return join("[once IN [1] | ", inner, "][0]")
     return inner
+
+
+def with_large_integer_as_parameter(statement: Term) -> Term:
+    """Neo4j compares two literals as floats, but compares a parameter exactly."""
+    return statement.mapped(
+        lambda term: Term((), term.kind, parameter=(_LEAST_INEXACT_INTEGER,))
+        if term.text == str(_LEAST_INEXACT_INTEGER) else term)
+
+
+def with_whole_seconds_for_dates(term: Term) -> Term:
+    """Drops the fraction of a negative duration that moves a date, which Neo4j rounds down."""
+    def rewrite(part: Term) -> Term:
+        inner = with_whole_seconds_for_dates(part)
+        if (term.kind, part.kind) != ("Date", "Duration"):
+            return inner
+        return join("[span IN [", inner, f"] | {_ROUNDED_TOWARD_ZERO}][0]")
+    return dataclasses.replace(term, parts=tuple(
+        part if isinstance(part, str) else rewrite(part) for part in term.parts))
+
+
+def with_explicit_start_of_text(statement: Term) -> Term:
+    """In multiline mode, Java's `^` does not match at the start of an empty text."""
+    return statement.mapped(lambda term: literal(term.kind, r"(?:\A|^)")
+                            if (term.kind, term.text) == ("Anchor", "'^'") else term)
+
+
+def with_null_for(part: Term, term: Term) -> Term:
+    if term is part:
+        return literal(term.kind, None)
+    return dataclasses.replace(term, parts=tuple(
+        each if isinstance(each, str) else with_null_for(part, each) for each in term.parts))
