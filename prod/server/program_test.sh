@@ -38,6 +38,11 @@ done
 expect 2 "--root: 'missing' is not an existing folder" "$graphdb" install --root missing
 expect 2 "expected an absolute path" "$graphdb" install --root . --prefix '/a b'
 expect 2 "does not contain the CLI" "$graphdb" install --root .
+as_user=()
+[ "$EUID" -ne 0 ] || as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
+# That user may be unable to reach the program or the suppressions of LeakSanitizer by their paths.
+LSAN_OPTIONS=detect_leaks=0 expect 2 "run this command with sudo, or add --root DIR" \
+  "${as_user[@]}" /dev/fd/3 install 3<"$graphdb"
 expect 2 "libraries of the system" "$graphdb" licenses
 [ "$(ls)" = examples ] || fail "a refused installation left files behind"
 
