@@ -38,6 +38,10 @@ class CommandsTest(ClusterTest):
         self.assertIn("Slots", cluster.cli("shard", "map"))
 
         third.kill()
+        # During an election, `shard map validate` reports a problem, with another exit status.
+        eventually("the survivors lead all shards", lambda: all(
+            shard["leader"] in (first.name, second.name)
+            for shard in cluster.json("shard", "map")["shards"]))
         stats, shards, shard_map, snapshot = unavailable(
             "stats --digest", "shard validate", "shard map validate", "raft snapshot")
         self.assertIn("Replicas: equal as far as compared\n"
