@@ -25,10 +25,15 @@ Temporal MoveDate(Temporal value, int64_t months, int64_t days) {
   return AtLocalTime(value, ZoneOf(value));
 }
 
+// The offset of `other` belongs to another instant, so it must not decide a repeated hour.
+Zone ZoneLentBy(const Temporal& other) {
+  return other.zone.empty() ? ZoneOf(other) : NamedZone(other.zone).value_or(ZoneOf(other));
+}
+
 // A kDateTime.
 Temporal Complete(Temporal value, const Temporal& other) {
   if (!HasDate(value.kind)) value.days = other.days;
-  if (!HasZone(value.kind)) return AtLocalTime(value, ZoneOf(other));
+  if (!HasZone(value.kind)) return AtLocalTime(value, ZoneLentBy(other));
   value.kind = TemporalKind::kDateTime;
   return value;
 }
@@ -68,7 +73,8 @@ absl::StatusOr<Temporal> AddDuration(const Temporal& value, const Temporal& dura
     GRAPHDB_RETURN_IF_ERROR(CheckField("days", duration.days, -kDaysMax, kDaysMax));
     GRAPHDB_RETURN_IF_ERROR(CheckField("seconds", duration.seconds, -kDaysMax * kSecondsPerDay,
                                        kDaysMax * kSecondsPerDay));
-    moved = MoveDate(value, duration.months, duration.days);
+    // Each step settles the offset, as in DurationBetween.
+    moved = MoveDate(MoveDate(value, duration.months, 0), 0, duration.days);
   }
   const absl::int128 nanos = EpochNanos(moved) + elapsed;
   const absl::int128 seconds = FloorDivide(nanos, kNanosPerSecond);

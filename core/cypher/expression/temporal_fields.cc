@@ -197,6 +197,17 @@ absl::Status SetTime(const Fields& f, Temporal* value) {
   return absl::OkStatus();
 }
 
+// The zone of f.time, with its offset at that time of day on the new date. That offset decides a
+// repeated hour. The former offset counts only if the date is derived from the same value.
+Zone ZoneOnDay(const Fields& f, Kind kind, int64_t days) {
+  Temporal moved = Narrow(*f.time, kind);
+  Zone zone = graph::ZoneOf(moved);
+  if (zone.name.empty()) return zone;
+  if (f.date != f.time) zone = graph::NamedZone(zone.name).value_or(zone);
+  moved.days = days;
+  return graph::ZoneOf(graph::AtLocalTime(moved, zone));
+}
+
 // `converts`: a time that has a zone keeps its instant in the given zone, not its clock reading.
 absl::StatusOr<Temporal> Compose(Kind kind, const Fields& f, int64_t unix_ms, bool converts) {
   Temporal value{.kind = kind};
@@ -208,7 +219,7 @@ absl::StatusOr<Temporal> Compose(Kind kind, const Fields& f, int64_t unix_ms, bo
   if (f.zone && !HasZone(kind)) return Invalid("a ", TemporalKindName(kind), " has no timezone");
   if (HasZone(kind)) {
     std::optional<Zone> own;
-    if (f.time && HasZone(f.time->kind)) own = graph::ZoneOf(Narrow(*f.time, kind));
+    if (f.time && HasZone(f.time->kind)) own = ZoneOnDay(f, kind, value.days);
     Zone zone = f.zone.value_or(own.value_or(Zone()));
     if (kind == Kind::kTime) zone = {Now(kind, unix_ms, zone).offset};
     value = graph::AtLocalTime(value, converts ? own.value_or(zone) : zone);
