@@ -376,6 +376,14 @@ class KnownTest(unittest.TestCase):
             difference, = found(column(moment(0)), column(moment(seconds)), repeated)
             self.assertEqual(known.rule_for(difference) is not None, excused, seconds)
 
+    def test_later_offset_is_excused_only_for_a_value_in_the_repeated_hour(self):
+        first, second = (column(Structure(values.ZONED_DATETIME, [seconds, 0, "Europe/Zurich"]))
+                         for seconds in (1_729_989_000, 1_729_992_600))
+        for day, excused in (("10-27", True), ("02-29", False)):
+            difference, = found(first, second, "RETURN datetime({date: date('2024-10-27'), time:"
+                                f" datetime('2024-{day}T02:30+01:00[Europe/Zurich]')}})")
+            self.assertEqual(known.rule_for(difference) is not None, excused, day)
+
     def test_rules_for_neo4js_defects_excuse_nothing_else(self):
         projection = "RETURN [m IN [{a: 1}] | m {.*, a: null}][0]"
         total = "UNWIND [2147483647, 0.1, -2147483648] AS x RETURN sum(x)"

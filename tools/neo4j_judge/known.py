@@ -154,8 +154,9 @@ RULES = [
          statement=r"(?=.*toInteger\w*\()(?=.*(Infinity|e300|e18|1e30))"),
     Rule("Ranges", _ROWS, statement=r"^RETURN range\(",
          cells=lambda a, b: isinstance(a, list) and len(a) == 1 and b == []),
-    Rule("Repeated hours", _ROWS, cells=lambda a, b: show(a).startswith(
-        "datetime('2024-10-27T02:") and show(a).replace("+02:00[", "+01:00[") == show(b)),
+    Rule("Repeated hours", _ROWS, statement=r"2024-10-27T02:30(' \+ ')?\+01:00",
+         cells=lambda a, b: show(a).startswith("datetime('2024-10-27T02:") and
+         show(a).replace("+02:00[", "+01:00[") == show(b)),
     Rule("Repeated hours", _ROWS, statement=r"(?=.*(timezone: |duration\.\w+\(|\) [<>=]+ ))"
          r".*'2024-10-27T02:30('\)|(' \+ ')?\+01:00\[Europe)", cells=_an_hour_apart),
     Rule("Zones with a prefix", (Aspect.ROWS, Aspect.ACCEPTED), statement=r"'(GMT|UTC)\+0"),
