@@ -122,7 +122,13 @@ Result EvaluateIn(const Datum& item, const Datum& list, EvalContext& context) {
 // What isn't a string gives null, not an error.
 Result EvaluateTextPredicate(ExprKind kind, const Datum& text, const Datum& part,
                              EvalContext& context) {
-  if (!text.is_string() || !part.is_string()) return Datum();
+  if (!text.is_string() || part.is_null()) return Datum();
+  if (!part.is_string()) {
+    if (kind == ExprKind::kRegex) {
+      Warn(context, RefusedByNeo4j("a regular expression that is not a string"));
+    }
+    return Datum();
+  }
   GRAPHDB_RETURN_IF_ERROR(CountCopy(context, text));
   if (kind == ExprKind::kRegex) {
     GRAPHDB_ASSIGN_OR_RETURN(const bool matches,
