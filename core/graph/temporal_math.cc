@@ -25,11 +25,6 @@ Temporal MoveDate(Temporal value, int64_t months, int64_t days) {
   return AtLocalTime(value, ZoneOf(value));
 }
 
-// The offset of `other` belongs to another instant, so it must not decide a repeated hour.
-Zone ZoneLentBy(const Temporal& other) {
-  return other.zone.empty() ? ZoneOf(other) : NamedZone(other.zone).value_or(ZoneOf(other));
-}
-
 // A kDateTime.
 Temporal Complete(Temporal value, const Temporal& other) {
   if (!HasDate(value.kind)) value.days = other.days;

@@ -41,6 +41,10 @@ absl::StatusOr<Zone> NamedZone(absl::string_view name) {
                    "'; expected a name such as Europe/Stockholm or an offset such as +01:00"));
 }
 
+Zone ZoneLentBy(const Temporal& value) {
+  return RulesOf(value.zone).has_value() ? Zone{kNoOffset, value.zone} : ZoneOf(value);
+}
+
 Temporal AtInstant(int64_t epoch_seconds, int32_t nanos, const Zone& zone) {
   // Far beyond any valid year, and safe to add an offset to.
   epoch_seconds = std::clamp(epoch_seconds, INT64_MIN / 2, INT64_MAX / 2);

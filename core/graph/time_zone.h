@@ -26,6 +26,9 @@ struct Zone {
 };
 
 inline Zone ZoneOf(const Temporal& value) { return {value.offset, value.zone}; }
+// The zone of `value` for the local time of another value. It prefers no offset, because that of
+// `value` belongs to another instant and must not decide a repeated hour.
+Zone ZoneLentBy(const Temporal& value);
 
 // kInvalidArgument if there is no zone of that name. A space may stand for an underscore.
 absl::StatusOr<Zone> NamedZone(absl::string_view name);

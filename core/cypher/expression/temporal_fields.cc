@@ -201,9 +201,8 @@ absl::Status SetTime(const Fields& f, Temporal* value) {
 // repeated hour. The former offset counts only if the date is derived from the same value.
 Zone ZoneOnDay(const Fields& f, Kind kind, int64_t days) {
   Temporal moved = Narrow(*f.time, kind);
-  Zone zone = graph::ZoneOf(moved);
-  if (zone.name.empty()) return zone;
-  if (f.date != f.time) zone = graph::NamedZone(zone.name).value_or(zone);
+  if (moved.zone.empty()) return graph::ZoneOf(moved);
+  const Zone zone = f.date == f.time ? graph::ZoneOf(moved) : graph::ZoneLentBy(moved);
   moved.days = days;
   return graph::ZoneOf(graph::AtLocalTime(moved, zone));
 }
