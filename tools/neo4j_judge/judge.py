@@ -182,7 +182,7 @@ class Judge:
         case = finding.case
         for entry, rewrite in known.REWRITES.items():
             variant = dataclasses.replace(case, statements=tuple(map(rewrite, case.statements)))
-            changed = any(before.render()[0] != after.render()[0]
+            changed = any(repr(before.render()) != repr(after.render())
                           for before, after in zip(case.statements, variant.statements))
             if changed and self._neo4j_agrees_in(variant, finding):
                 return _LISTED + entry
@@ -324,17 +324,28 @@ class Judge:
         return ""
 
     def _excuse_of_other_value(self, finding: Finding) -> str:
-        """Looks for a second mistake in a call, without which the servers agree on the first."""
+        """Looks for a second mistake in a call, without which the servers agree on the first.
+
+        If their codes for the first differ in a listed way, they must agree on the second.
+        """
         case, difference = finding.case, finding.difference
         if difference.aspect is not Aspect.ERROR:
             return ""
+        first_is_listed = second_agrees = False
         for leaf in difference.statement.walk():
             for simplest in case.grammar.simplest(leaf.kind) if not leaf.children else ():
                 statement = difference.statement.mapped(
                     lambda each: simplest if each is leaf else each)
-                if self._both_fail_like_graphdb(statement, finding):
+                variant = dataclasses.replace(case, statements=(statement,))
+                outcomes = self._run(variant)
+                neo4j, graphdb = (each.answers[0].error for each in outcomes)
+                if neo4j == graphdb == difference.graphdb.error:
                     return _UNSPECIFIED_ERROR
-        return ""
+                second_agrees |= neo4j == graphdb == difference.neo4j.error
+                first_is_listed |= graphdb == difference.graphdb.error and any(
+                    each.aspect is Aspect.ERROR and known.rule_for(each)
+                    for each in differences(variant, *outcomes))
+        return _UNSPECIFIED_ERROR if first_is_listed and second_agrees else ""
 
     def _both_fail_like_graphdb(self, statement: Term, finding: Finding) -> bool:
         outcomes = self._run(dataclasses.replace(finding.case, statements=(statement,)))

@@ -289,14 +289,20 @@ class JudgeTest(unittest.TestCase):
                 self.assertEqual(judge.examine(reading) is None, excused, text)
 
     def test_defect_in_an_expression_is_an_excuse_only_if_neo4j_agrees_without_it(self):
+        def shown(statement):
+            return "%s %s" % statement.render()
+
         span = join("duration('-PT23H59M59.5S')", kind="Duration")
+        high, low = (Term((), "Bytes", parameter=(each,)) for each in (b"\xff", b"\x01"))
         for term, rewritten in (
+                (join("time({timezone: ", literal("Zone", "GMT+02:00"), "})"), ": '+02:00'"),
+                (join(high, " < ", low), r"b'\x7f'"),
                 (join(literal("Int", 2**53 + 1), " = 9007199254740992.0"), "$p0 ="),
                 (join("date('1970-01-05') + ", span, kind="Date"), "+ [span IN [duration("),
                 (join("'' =~ '(?m)' + ", literal("Anchor", "^")), r"'(?:\\A|^)'")):
             for plain_answer, excused in ((2, True), (1, False), (3, False)):
                 judge = self.judge(lambda case, text: column(
-                    plain_answer if rewritten in case.statements[0].render()[0] else 1),
+                    plain_answer if rewritten in shown(case.statements[0]) else 1),
                     lambda case, text: column(2))
                 self.assertEqual(judge.examine(case(join("RETURN ", term))) is None, excused,
                                  term.text)
@@ -308,6 +314,18 @@ class JudgeTest(unittest.TestCase):
         for without_first, excused in ((second, True), (column(None), False)):
             judge = self.judge(lambda case, text: first if "abs(" in text else without_first,
                                lambda case, text: second if "outer(" in text else first)
+            self.assertEqual(judge.examine(whole) is None, excused)
+
+    def test_two_mistakes_are_an_excuse_only_if_each_alone_is_no_difference(self):
+        whole = case(join("RETURN f(", literal("Unit", "bad"), literal("Zone", "wrong"), ")"))
+        type_error = Answer(error=SYNTAX.replace("Syntax", "Type"))
+        argument = Answer(error=ARGUMENT)
+        listed = Answer(error="Neo.DatabaseError.Statement.ExecutionFailed")
+        for neo4j_on_zone, graphdb_on_unit, excused in (
+                (listed, type_error, True), (listed, column(1), False),
+                (Answer(error=SYNTAX), type_error, False), (column(1), type_error, False)):
+            judge = self.judge(lambda case, text: type_error if "bad" in text else neo4j_on_zone,
+                               lambda case, text: argument if "wrong" in text else graphdb_on_unit)
             self.assertEqual(judge.examine(whole) is None, excused)
 
     def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):

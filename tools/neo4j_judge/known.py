@@ -21,6 +21,8 @@ INDEXED_VALUES = "Indexed values"
 # Each rewrite keeps the meaning of a statement, but avoids the entry's defect of Neo4j.
 REWRITES = {"Counts of patterns": variants.with_opaque_counts,
             "Rounding": variants.with_large_integer_as_parameter,
+            "Zones with a prefix": variants.with_plain_offsets,
+            "Bytes": variants.with_positive_bytes_in_comparisons,
             "Negative times": variants.with_whole_seconds_for_dates,
             "Regular expressions": variants.with_explicit_start_of_text}
 _FRACTION = re.compile(r"\d\.\d|(milli|micro|nano)second|[mM]illis")
@@ -159,7 +161,6 @@ RULES = [
          show(a).replace("+02:00[", "+01:00[") == show(b)),
     Rule("Repeated hours", _ROWS, statement=r"(?=.*(timezone: |duration\.\w+\(|\) [<>=]+ ))"
          r".*'2024-10-27T02:30('\)|(' \+ ')?\+01:00\[Europe)", cells=_an_hour_apart),
-    Rule("Zones with a prefix", (Aspect.ROWS, Aspect.ACCEPTED), statement=r"'(GMT|UTC)\+0"),
     Rule("Negative times", _ROWS,
          statement=r"truncate\('(millennium|century|decade)'.*(-0001|r: -1)"),
     Rule("Negative times", _ROWS, statement=r"\.epochSeconds",
@@ -174,7 +175,6 @@ RULES = [
     Rule("Negative zero", _ROWS, statement=r"-0\.0.*(ORDER BY|percentile|m(in|ax)\()",
          cells=operator.eq),
     Rule("NaN", _ROWS, statement=r"NaN.*NaN.*count\(DISTINCT", cells=operator.gt),
-    Rule("Bytes", _ROWS, statement=r"bytes\(\w*\) [<>]=? bytes\("),
     Rule("Null in a projection", _ROWS, statement=_READS_NULLED_KEY, cells=lambda a, b: b is None),
     Rule("Null in a projection", _ROWS, statement=r"\{\.\*, a: null\}.* \{\.a\b",
          cells=lambda a, b: isinstance(a, dict) and show(b) == show(a | {"a": None})),

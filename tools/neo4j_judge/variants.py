@@ -140,6 +140,27 @@ def with_whole_seconds_for_dates(term: Term) -> Term:
         part if isinstance(part, str) else rewrite(part) for part in term.parts))
 
 
+def with_plain_offsets(statement: Term) -> Term:
+    """Neo4j keeps the prefix of a zone such as GMT+02:00 as its name."""
+    def strip(term: Term) -> Term:
+        found = re.fullmatch(r"'(?:GMT|UTC)([-+][\d:]+)'", term.text)
+        return literal(term.kind, found[1]) if found and term.kind == "Zone" else term
+    return statement.mapped(strip)
+
+
+def with_positive_bytes_in_comparisons(term: Term) -> Term:
+    """Neo4j compares signed bytes. The generator has none between 0x7f and 0xff."""
+    def lower(leaf: Term) -> Term:
+        if not leaf.parameter or leaf.kind != "Bytes":
+            return leaf
+        return dataclasses.replace(leaf, parameter=(leaf.parameter[0].replace(b"\xff", b"\x7f"),))
+    if sum(child.kind == "Bytes" for child in term.children) == 2:
+        return term.mapped(lower)
+    return dataclasses.replace(term, parts=tuple(
+        part if isinstance(part, str) else with_positive_bytes_in_comparisons(part)
+        for part in term.parts))
+
+
 def with_explicit_start_of_text(statement: Term) -> Term:
     """In multiline mode, Java's `^` does not match at the start of an empty text."""
     return statement.mapped(lambda term: literal(term.kind, r"(?:\A|^)")
