@@ -17,7 +17,8 @@ sys.dont_write_bytecode = True
 sys.path[0] = str(ROOT)
 
 from prod.testing.launcher.packstream import Structure, message, read_message  # noqa: E402
-from tools.neo4j_judge import expressions, known, report, values, writes  # noqa: E402
+from tools.neo4j_judge import expressions, known, report, values, variants  # noqa: E402
+from tools.neo4j_judge import writes  # noqa: E402
 from tools.neo4j_judge.bolt import Answer  # noqa: E402
 from tools.neo4j_judge.cases import FAMILIES, Case, Ending, case_of  # noqa: E402
 from tools.neo4j_judge.compare import Aspect, differences  # noqa: E402
@@ -327,6 +328,12 @@ class JudgeTest(unittest.TestCase):
             judge = self.judge(lambda case, text: type_error if "bad" in text else neo4j_on_zone,
                                lambda case, text: argument if "wrong" in text else graphdb_on_unit)
             self.assertEqual(judge.examine(whole) is None, excused)
+
+    def test_set_with_any_arrow_is_tried_row_by_row(self):
+        for arrow in "-->", "<--", "--", "-[:R]->", "<-[:R]-":
+            clause = join("SET", f" a.b = size([(a){arrow}(x) | x.b])")
+            self.assertIn("CALL (*)", variants.with_set_row_by_row(clause).text, arrow)
+        self.assertNotIn("CALL", variants.with_set_row_by_row(join("SET", " a.b = 1")).text)
 
     def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):
         reading = Case(writes.GRAMMAR, (join("OPTIONAL MATCH p = (n) WHERE n.b RETURN p"),),

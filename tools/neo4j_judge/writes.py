@@ -53,7 +53,8 @@ batches:
   IN TRANSACTIONS OF 1 ROW ON ERROR CONTINUE ;; IN TRANSACTIONS OF 2 ROWS ON ERROR BREAK
 """)
 GRAMMAR = Grammar({**reads.TEMPLATES, **_TEMPLATES}, reads.VALUES, null_share=0.02)
-PATTERN = re.compile(r"MATCH |@arrow|\)-\[")
+# It finds a pattern in a template, and also in a statement, where the arrow is spelled out.
+PATTERN = re.compile(r"MATCH |@arrow|\)<?-[-\[]")
 # In MERGE, Neo4j refuses subquery expressions, and its patterns see the writes of earlier rows.
 _MERGE_GRAMMAR = dataclasses.replace(GRAMMAR, templates={
     kind: [each for each in templates if not PATTERN.search(each)]
