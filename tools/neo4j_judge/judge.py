@@ -19,7 +19,6 @@ _UNSPECIFIED_ORDER = "unspecified: order of rows"
 _UNSPECIFIED_ERROR = "unspecified: which of two errors comes first"
 _STATIC = (Aspect.NOTIFICATION, Aspect.COLUMNS, Aspect.QUERY_TYPE)  # they do not depend on values
 _LAZY = re.compile(r"CASE |coalesce\(")  # these must skip an operand that they do not need
-_OPTIONAL_PATH = re.compile(r"OPTIONAL MATCH \w+ = \(\w+\) WHERE ")
 _SHUFFLES = 8
 _SHRINK_RUNS_MAX = 250
 _SYMPTOM_CHARACTERS = 40
@@ -133,10 +132,10 @@ class Judge:
             return (self._excuse_of_defect(finding) or self._excuse_of_part(finding) or
                     self._excuse_of_other_value(finding))
         try:
-            return (self._excuse_of_deletion(finding) or self._excuse_of_optional_path(finding) or
-                    self._excuse_of_defect(finding) or self._excuse_of_index(finding) or
-                    self._excuse_of_order(finding) or self._excuse_of_plan(finding) or
-                    self._excuse_of_ties(finding) or self._excuse_of_new_elements(finding) or
+            return (self._excuse_of_deletion(finding) or self._excuse_of_defect(finding) or
+                    self._excuse_of_index(finding) or self._excuse_of_order(finding) or
+                    self._excuse_of_plan(finding) or self._excuse_of_ties(finding) or
+                    self._excuse_of_new_elements(finding) or
                     self._excuse_without_later_statements(finding))
         except TooLarge:
             return _UNSPECIFIED_ORDER
@@ -159,17 +158,6 @@ class Judge:
             map(variants.with_detached_nodes, finding.case.statements)))
         left = [each for each in differences(case, *self._run(case)) if not known.rule_for(each)]
         return "" if left else _LISTED + known.DELETED_ELEMENTS
-
-    def _excuse_of_optional_path(self, finding: Finding) -> str:
-        """Looks for a condition that Neo4j ignores: without it, the servers must agree."""
-        case = finding.case
-        if not any(_OPTIONAL_PATH.search(each.text) for each in case.statements):
-            return ""
-        _, graphdb = self._run(dataclasses.replace(case, statements=tuple(
-            join(_OPTIONAL_PATH.sub(r"\g<0>true OR ", each.text)) for each in case.statements)))
-        left = [each for each in differences(case, finding.neo4j, graphdb)
-                if each.aspect not in _STATIC and not known.rule_for(each)]
-        return "" if left else _LISTED + known.OPTIONAL_PATHS
 
     def _neo4j_agrees_in(self, variant: Case, finding: Finding) -> bool:
         """Tells whether Neo4j gives GraphDB's very answer in an equivalent case."""

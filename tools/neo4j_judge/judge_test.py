@@ -297,6 +297,8 @@ class JudgeTest(unittest.TestCase):
         high, low = (Term((), "Bytes", parameter=(each,)) for each in (b"\xff", b"\x01"))
         for term, rewritten in (
                 (join("time({timezone: ", literal("Zone", "GMT+02:00"), "})"), ": '+02:00'"),
+                (join(join("COLLECT { RETURN 1 }"), "[-1]"), "[once IN [1] | COLLECT"),
+                (join("COUNT { OPTIONAL MATCH p1 = (n) WHERE false }"), "p1_ = n"),
                 (join(high, " < ", low), r"b'\x7f'"),
                 (join(literal("Int", 2**53 + 1), " = 9007199254740992.0"), "$p0 ="),
                 (join("date('1970-01-05') + ", span, kind="Date"), "+ [span IN [duration("),
@@ -335,16 +337,14 @@ class JudgeTest(unittest.TestCase):
             self.assertIn("CALL (*)", variants.with_set_row_by_row(clause).text, arrow)
         self.assertNotIn("CALL", variants.with_set_row_by_row(join("SET", " a.b = 1")).text)
 
-    def test_optional_path_is_an_excuse_only_if_ignoring_its_condition_helps(self):
-        reading = Case(writes.GRAMMAR, (join("OPTIONAL MATCH p = (n) WHERE n.b RETURN p"),),
-                       random_graph("1"))
-        for ignored, excused in ((1, True), (2, False)):
-            judge = self.judge(lambda case, text: column(1),
-                               lambda case, text: column(ignored if "true OR" in text else 2))
-            self.assertEqual(judge.examine(reading) is None, excused)
+    def test_only_a_path_of_one_node_gets_a_node_of_its_own(self):
+        for path, rewritten in (("(n:B {i: abs(1)})", True), ("(n)-->()", False),
+                                ("(n) (()--())+", False)):
+            statement = join(f"OPTIONAL MATCH (m:A), p1 = {path} RETURN p1")
+            self.assertEqual(variants.with_own_node_in_optional_paths(statement).text,
+                             f"OPTIONAL MATCH (m:A), {path}, p1 = (p1_ WHERE p1_ = n) RETURN p1"
+                             if rewritten else statement.text)
 
-
-class ServersTest(unittest.TestCase):
     def test_case_ends_where_either_server_fails(self):
         def failing_at(step):
             return lambda case, most: Outcome([Answer()] * min(most, step))
@@ -388,9 +388,8 @@ class KnownTest(unittest.TestCase):
     def test_every_rule_has_an_entry_in_the_manual(self):
         section = (ROOT / known.MANUAL).read_text().partition("\n## Differences\n")[2]
         entries = re.findall(r"^\| \[?([^|\]]+?)(?:\]\S+)? \|", section, re.MULTILINE)
-        for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS, known.OPTIONAL_PATHS,
-                      known.INDEXED_VALUES, *known.REWRITES,
-                      *(rule.entry for rule in known.RULES)):
+        for entry in (known.OVERLAPPING_ROWS, known.UNUSED_ARGUMENTS, known.INDEXED_VALUES,
+                      *known.REWRITES, *(rule.entry for rule in known.RULES)):
             self.assertEqual(entries.count(entry), 1, entry)
 
     def test_rules_accept_only_the_value_that_they_explain(self):
@@ -429,9 +428,6 @@ class KnownTest(unittest.TestCase):
                 (projection + ".a", column(1), column(2), False),
                 (projection + ".b", column(1), column(None), False),
                 (projection, column({"a": None}), column({"a": 1}), False),
-                ("RETURN COLLECT { RETURN 1 }[-1]", column(None), column(1), True),
-                ("RETURN COLLECT { RETURN 1 }[-1]", column(1), column(None), False),
-                ("RETURN COLLECT { RETURN 1 }[0]", column(None), column(1), False),
                 (total, column(-0.9), column(-0.9000001), True),
                 (total, column(-0.9), column(-0.91), False),
                 ("UNWIND [1, 0.1] AS x RETURN sum(x)", column(1.1), column(1.1000001), False),

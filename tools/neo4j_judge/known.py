@@ -16,10 +16,11 @@ from tools.neo4j_judge.values import DURATION, TIME, show
 MANUAL = "docs/developing/from-neo4j.md"
 # The judge recognizes these entries by running variants of a case.
 OVERLAPPING_ROWS, UNUSED_ARGUMENTS = "Overlapping rows", "Unused arguments"
-DELETED_ELEMENTS, OPTIONAL_PATHS = "Deleted elements", "Optional paths"
-INDEXED_VALUES = "Indexed values"
+DELETED_ELEMENTS, INDEXED_VALUES = "Deleted elements", "Indexed values"
 # Each rewrite keeps the meaning of a statement, but avoids the entry's defect of Neo4j.
 REWRITES = {"Counts of patterns": variants.with_opaque_counts,
+            "End of a collection": variants.with_opaque_collections,
+            "Optional paths": variants.with_own_node_in_optional_paths,
             "Rounding": variants.with_large_integer_as_parameter,
             "Zones with a prefix": variants.with_plain_offsets,
             "Bytes": variants.with_positive_bytes_in_comparisons,
@@ -127,7 +128,6 @@ _ROWS, _REFUSED, _ERROR, _ACCEPTED = (
     (Aspect.ROWS,), (Aspect.REFUSED,), (Aspect.ERROR,), (Aspect.ACCEPTED,))
 _SET_TWICE = r"\b(\w+)(?:\.|\[')(\w+)(?:'\])? = [^=]*, \1(?:\.|\[')\2\b"
 _READS_NULLED_KEY = r"\{\.\*, a: null\}\]\[0\]\)?(\.a\b|\['a'\])"
-_FROM_END_OF_COLLECT = r"COLLECT \{[^\[]*\}\[-\d+\]"
 _NOTIFICATION = (Aspect.NOTIFICATION,)
 # After such an error of Neo4j, GraphDB goes on, and may fail for another reason.
 _NEO4J_FAILS = (Aspect.ACCEPTED, Aspect.ERROR)
@@ -180,10 +180,6 @@ RULES = [
          cells=lambda a, b: isinstance(a, dict) and show(b) == show(a | {"a": None})),
     Rule("Null in a projection", _ACCEPTED, statement=_READS_NULLED_KEY + r"\.b\b",
          neo4j="^Type mismatch: expected a map"),
-    Rule("End of a collection", _ROWS, statement=_FROM_END_OF_COLLECT,
-         cells=lambda a, b: a is None),
-    Rule("End of a collection", _ACCEPTED, statement=_FROM_END_OF_COLLECT,
-         neo4j="^(LIMIT|SKIP): Invalid"),
     Rule("Characters", _ROWS, statement="(?=.*😀)(?=.*[\ue000-\uffff]).* [<>]=? "),
     Rule("Characters", _ROWS, statement="😀", cells=lambda a, b: "?" in show(a)),
     Rule("Regular expressions", _REFUSED, statement=r"=~.*(\\1|\(\?=|\(\?<!|'\+\+')",

@@ -8,6 +8,8 @@ from tools.neo4j_judge.terms import Term, join, literal, series
 from tools.neo4j_judge.writes import PATTERN
 
 _LEAST_INEXACT_INTEGER = 2**53 + 1
+_PATH_OF_ONE_NODE = re.compile(
+    r"\b(p\d+) = (\((\w+)(?:[^()]|\((?:[^()]|\([^()]*\))*\))*\))(?![-<]| ?\()")
 _ROUNDED_TOWARD_ZERO = (
     "CASE WHEN span.seconds < 0 AND span.nanosecondsOfSecond > 0"
     " THEN span + duration({nanoseconds: 1000000000 - span.nanosecondsOfSecond}) ELSE span END")
@@ -112,14 +114,30 @@ def with_stated_order(statement: Term, attempt: int) -> Term:
                 f" {{ UNWIND {items} AS {variable} CALL (*) {{ ", body, " } }")
 
 
-def with_opaque_counts(term: Term) -> Term:
-    """Puts each count of a pattern into a list comprehension, where Neo4j does not simplify it."""
+def _with_opaque(term: Term, beginnings: tuple[str, ...]) -> Term:
+    """Puts each part that begins so into a list comprehension, where Neo4j does not simplify it."""
     inner = dataclasses.replace(term, parts=tuple(
-        part if isinstance(part, str) else with_opaque_counts(part) for part in term.parts))
+        part if isinstance(part, str) else _with_opaque(part, beginnings) for part in term.parts))
     first = term.parts[0] if term.parts else ""
-    if isinstance(first, str) and first.startswith(("COUNT { ", "size([(")):
+    if isinstance(first, str) and first.startswith(beginnings):
         return join("[once IN [1] | ", inner, "][0]")
     return inner
+
+
+def with_opaque_counts(statement: Term) -> Term:
+    return _with_opaque(statement, ("COUNT { ", "size([("))
+
+
+def with_opaque_collections(statement: Term) -> Term:
+    """Neo4j turns an index into the result of COLLECT into a LIMIT, even a negative one."""
+    return _with_opaque(statement, ("COLLECT { ",)) if "}[-" in statement.text else statement
+
+
+def with_own_node_in_optional_paths(statement: Term) -> Term:
+    """Neo4j builds a path of one bound node even if its OPTIONAL MATCH has found nothing."""
+    before, clause, after = statement.text.partition("OPTIONAL MATCH ")
+    changed = _PATH_OF_ONE_NODE.sub(r"\2, \1 = (\1_ WHERE \1_ = \3)", after)
+    return statement if changed == after else join(before, clause, changed)
 
 
 def with_large_integer_as_parameter(statement: Term) -> Term:
