@@ -409,6 +409,11 @@ class KnownTest(unittest.TestCase):
             self.assertEqual(known.rule_for(difference) is not None, excused, day)
 
     def test_rules_for_neo4js_defects_excuse_nothing_else(self):
+        def unparsed(offset):
+            return Answer(error=SYNTAX, message="Text cannot be parsed to a DateTime\n"
+                          f'"0000-01-01T17:53:28{offset}[Asia/Kolkata]"')
+
+        again = "RETURN datetime(toString($value))"
         projection = "RETURN [m IN [{a: 1}] | m {.*, a: null}][0]"
         total = "UNWIND [2147483647, 0.1, -2147483648] AS x RETURN sum(x)"
         distance = "RETURN point.distance(point({x: 1e300, y: 0}), point({x: 0, y: 0}))"
@@ -434,6 +439,8 @@ class KnownTest(unittest.TestCase):
                 (distance, column(math.inf), column(1e300), True),
                 (distance, column(math.inf), column(1e30), False),
                 (distance, column(1e300), column(math.inf), False),
+                (again, unparsed("+05:53:28"), column(1), True),
+                (again, unparsed("+05:30"), column(1), False),
                 ("RETURN range(null, 1, 0)", step, column(None), True),
                 ("RETURN range(0, 1, 0)", step, column(None), False)]:
             difference, = found(first, second, statement)

@@ -217,6 +217,8 @@ RULES = [
                "^Unsupported unit: (DAY|Months|Days)$|^Unknown field: quarters"),
     Rule("Temporal text", _NEO4J_FAILS, detail="^SyntaxError",
          statement=r"\+01:00:30|timezone: '\+02(00)?'|P1\.5DT1H"),
+    Rule("Temporal text", _ACCEPTED, statement=r"\(toString\(",
+         neo4j=r'^Text cannot be parsed.*\s+"[^"]*T[\d:.]+[-+]\d\d:\d\d:\d\d\['),
     Rule("Temporal text", _ACCEPTED, neo4j="offset do not match: 2024-03-31T02:"),
     Rule("Mixed syntax", _NEO4J_FAILS, detail="^SyntaxError",
          neo4j="^Mixing (label expression|variable-length)|not allowed in a MERGE clause"),
