@@ -419,6 +419,7 @@ class KnownTest(unittest.TestCase):
         distance = "RETURN point.distance(point({x: 1e300, y: 0}), point({x: 0, y: 0}))"
         step = Answer(error=ARGUMENT, message="Step argument to 'range()' cannot be zero")
         mean = "UNWIND [9223372036854775807, -9223372036854775808, 1.5] AS x RETURN avg(x)"
+        least = "UNWIND [-1, -0x8000000000000000, 1] AS x RETURN sum(x)"
         epoch = "RETURN datetime('1969-12-31T12:30:15.5').epochSeconds"
         for statement, first, second, excused in [
                 (mean, column(0.5), column(1 / 6), True),
@@ -426,6 +427,8 @@ class KnownTest(unittest.TestCase):
                 (mean.replace("1.5", "null"), column(0.0), column(-0.5), True),
                 (mean.replace("1.5", "0, 0").replace("(x)", "(DISTINCT x)"),
                  column(0.0), column(-1 / 3), True),
+                (least, column(-2.0**63), column(-2**63), True),
+                (least, column(-2.0**63), column(1 - 2**63), False),
                 (epoch, column(-41384), column(-41385), True),
                 (epoch, column(-41385), column(-41384), False),
                 (epoch.replace(".5", ""), column(-41384), column(-41385), False),

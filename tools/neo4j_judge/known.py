@@ -90,15 +90,19 @@ def _close_beside_integers(a: Any, b: Any) -> bool:
     return isinstance(a, float) and isinstance(b, float) and abs(a - b) <= 2**-20
 
 
-def _is_exact_mean(difference: Difference) -> bool:
-    """Tells whether GraphDB has averaged a list of numbers without any rounding in between."""
-    found = re.fullmatch(r"UNWIND \[((?:[-\d., ]|null)+)\] AS x RETURN avg\((DISTINCT )?x\)[ \w]*",
-                         difference.statement.text)
+def _is_exact_aggregate(difference: Difference) -> bool:
+    """Tells whether GraphDB has added or averaged numbers without any rounding in between."""
+    found = re.fullmatch(
+        r"UNWIND \[((?:[-\d_., ]|0[xo]\w+|null)+)\] AS x RETURN (sum|avg)\((DISTINCT )?x\)[ \w]*",
+        difference.statement.text)
     if found is None:
         return False
-    numbers = [Fraction(each) for each in found[1].split(", ") if each != "null"]
-    exact = statistics.mean(set(numbers) if found[2] else numbers)
-    return difference.graphdb.rows == [[float(exact)]]
+    numbers = [Fraction(each if "." in each else int(each, 0))
+               for each in found[1].split(", ") if each != "null"]
+    distinct = set(numbers) if found[3] else numbers
+    exact = sum(distinct) if found[2] == "sum" else statistics.mean(distinct)
+    is_integer = found[2] == "sum" and "." not in found[1]
+    return show(difference.graphdb.rows) == show([[int(exact) if is_integer else float(exact)]])
 
 
 def _close_as_float32(a: Any, b: Any) -> bool:
@@ -142,7 +146,7 @@ RULES = [
     Rule("Rounding", _ROWS, statement=r"vector\.similarity", cells=_close_as_float32),
     Rule("Rounding", _ROWS, statement=r"(?=.*-214748364\d)(?=.*(sum|avg)\()",
          cells=_close_beside_integers),
-    Rule("Rounding", _ROWS, statement="9223372036854775807", holds=_is_exact_mean),
+    Rule("Rounding", _ROWS, statement="922337203685477580|0x[78]", holds=_is_exact_aggregate),
     Rule("Numbers as text", _ROWS, cells=_same_floats_in_text),
     Rule("Numbers as text", _ROWS, statement=r"toInteger\w*\('٣'\)"),
     Rule("Overflow", _REFUSED, graphdb=r"abs\(\) overflows|sum\(\) needs more|result of / needs"),
@@ -222,6 +226,8 @@ RULES = [
     Rule("Temporal text", _ACCEPTED, neo4j="offset do not match: 2024-03-31T02:"),
     Rule("Mixed syntax", _NEO4J_FAILS, detail="^SyntaxError",
          neo4j="^Mixing (label expression|variable-length)|not allowed in a MERGE clause"),
+    Rule("Mixed syntax", _NEO4J_FAILS, detail="^SyntaxError", statement=r"\(- -Infinity",
+         neo4j="^Invalid input 'Infinity': expected a number"),
     Rule("Internal errors", _NEO4J_FAILS,
          detail="^(ExecutionFailed|RuntimeUnsupported|UnknownError)",
          neo4j=r"This must not happen|in the slot configuration|^Index \d+ out of bounds|"
