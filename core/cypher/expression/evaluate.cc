@@ -1,6 +1,7 @@
 #include "core/cypher/expression/evaluate.h"
 
 #include <algorithm>
+#include <cmath>
 #include <optional>
 #include <string>
 #include <utility>
@@ -73,11 +74,15 @@ Result EvaluateComparison(const Expr& expr, Datum* row, EvalContext& context) {
   return ToDatum(all);
 }
 
+// Neo4j divides a float by the integer 0 only while it folds constants. It does not fold a dividend
+// with Infinity, NaN or a sign that is not part of a literal.
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
-bool IsNumericConstant(const Expr& expr) {
-  if (expr.kind == ExprKind::kLiteral) return true;
-  return (expr.kind == ExprKind::kArithmetic || expr.kind == ExprKind::kNegate) &&
-         std::ranges::all_of(expr.args, [](const ExprPtr& arg) { return IsNumericConstant(*arg); });
+bool IsFoldedByNeo4j(const Expr& expr) {
+  if (expr.kind == ExprKind::kLiteral) {
+    return !expr.literal.is_float() || std::isfinite(expr.literal.float_value());
+  }
+  return expr.kind == ExprKind::kArithmetic &&
+         std::ranges::all_of(expr.args, [](const ExprPtr& arg) { return IsFoldedByNeo4j(*arg); });
 }
 
 Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
@@ -87,7 +92,7 @@ Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum right, Evaluate(*expr.args[i + 1], row, context));
     GRAPHDB_ASSIGN_OR_RETURN(value, Arithmetic(expr.ops[i], value, right, context));
     if (expr.ops[i] == Op::kDivide && right.is_integer() && right.integer() == 0 &&
-        !IsNumericConstant(expr)) {
+        !IsFoldedByNeo4j(expr)) {
       Warn(context, RefusedByNeo4j("a division by the integer 0"));
     }
     KeepOnly(value, before, context);

@@ -80,9 +80,11 @@ await run({
       assert.equal((await session.run(text, { a, list: [r] })).records.length, 1, text);
     }
     for (const text of ['MATCH (n:Id) RETURN 2.5 / (id(n) * 0)', 'CREATE (n) SET n += null', 'MERGE (:Nan {v: 0.0 / 0.0})',
-      "CREATE ({l: [1, 'a']})", 'WITH {a: 1} AS m RETURN exists(m.a)', "UNWIND [1, ''] AS x RETURN 'a' =~ x"]) {
+      "CREATE ({l: [1, 'a']})", 'WITH {a: 1} AS m RETURN exists(m.a)', "UNWIND [1, ''] AS x RETURN 'a' =~ x",
+      'RETURN -Infinity / 0', 'RETURN Infinity / 0', 'RETURN NaN / 0', 'RETURN -(1.5) / 0']) {
       assert.deepEqual(await codes(text), ['RefusedByNeo4j'], text);
     }
+    assert.deepEqual(await codes('RETURN -1.5 / 0, (1e308 * 10) / 0'), []);
     assert.equal((await session.run("RETURN 'a' =~ 1")).records[0].get(0), null);
     const suspect = 'MATCH (a:Id),\n  (b:Absent) RETURN a';
     const { notifications } = (await session.run(suspect)).summary;
