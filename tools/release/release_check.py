@@ -101,9 +101,13 @@ class ReleaseCheck:
 
     def keep(self, names: list[str]) -> None:
         for name in names:
-            if self.results[name].outcome != "passed":
+            result = self.results[name]
+            if result.outcome == "failed" and result.reached > 0:
+                # The count continues with the chunk that has failed.
+                result.ran_at, result.outcome = self.commit, "interrupted"
+            elif result.outcome != "passed":
                 raise Refusal(f"the step {name} has no pass to keep")
-            self.results[name].holds_for = self.commit
+            result.holds_for = self.commit
         self.save()
 
     def run(self, name: str) -> None:
@@ -137,7 +141,9 @@ class ReleaseCheck:
         while result.reached < step.count and result.seconds < COUNT_SECONDS_MAX:
             first = self.first_seed + result.reached
             command = step.command.format(first=first, last=first + step.chunk - 1)
+            seconds_of_passes = result.seconds
             if not self._timed(command, result, log):
+                result.seconds = seconds_of_passes  # A continued count must repeat this chunk.
                 return False
             result.reached += step.chunk
             self.save()

@@ -61,6 +61,16 @@ class ReleaseCheckTest(unittest.TestCase):
         file.write_text(json.dumps(results))
         self.check(1, "seeds +passed .* 1,000 of 10,000", "seeds")
 
+    def test_an_unaffected_count_continues_with_its_failed_chunk(self):
+        file = self.top / "graphdb/release-check/results.json"
+        fail = f'[ "$(wc -l <../calls)" != 4 ] || {{ cp {file} ../before; exit 1; }}'
+        calls = self.check(1, "neo4j +failed .* 20 of 100", "neo4j", behavior=fail)
+        before, after = (json.loads(each.read_text()) for each in (self.top / "before", file))
+        self.assertEqual(before["neo4j"]["seconds"], after["neo4j"]["seconds"])
+        self.commit()
+        self.check(1, "neo4j +interrupted", "--unaffected", "neo4j")
+        self.assertEqual(self.check(1, "neo4j +passed .* 100 of 100", "neo4j")[1], calls[-1])
+
     def test_the_comparison_with_neo4j_takes_consecutive_seeds(self):
         calls = self.check(1, "neo4j +passed .* 100 of 100", "neo4j")[1:]
         seeds = [int(call.removeprefix("campaign neo4j 10000 --seed ")) for call in calls]
