@@ -89,15 +89,21 @@ absl::StatusOr<Temporal> DurationBetween(const Temporal& from, const Temporal& t
       all ? HasDate(from.kind) && HasDate(to.kind) : HasDate(from.kind) || HasDate(to.kind);
   Temporal start = Complete(from, to);
   const Temporal end = Complete(to, from);
+  // A local time moves by itself and borrows the zone again, so a skipped hour does not shift it.
+  Temporal moved = from;
+  const auto move = [&](int64_t months, int64_t days) {
+    moved = Narrow(MoveDate(std::move(moved), months, days), from.kind);
+    start = Complete(moved, to);
+  };
   DurationSum sum;
   if (dates && (all || unit == BetweenUnit::kMonths)) {
     const int64_t months = MonthsBetween(start.date(), LastWholeDay(start, end));
-    start = MoveDate(std::move(start), months, 0);
+    move(months, 0);
     sum.months = absl::int128(months) * kNanosPerMonth;
   }
   if (dates && (all || unit == BetweenUnit::kDays)) {
     const int64_t days = LastWholeDay(start, end) - start.date();
-    start = MoveDate(std::move(start), 0, days);
+    move(0, days);
     sum.days = absl::int128(days) * kNanosPerDay;
   }
   if (all || unit == BetweenUnit::kSeconds) sum.time = EpochNanos(end) - EpochNanos(start);
