@@ -74,15 +74,30 @@ Result EvaluateComparison(const Expr& expr, Datum* row, EvalContext& context) {
   return ToDatum(all);
 }
 
-// Neo4j divides a float by the integer 0 only while it folds constants. It does not fold a dividend
-// with Infinity, NaN or a sign that is not part of a literal.
+// Which numbers Neo4j folds into a constant at some position of an expression.
+enum class Folds : uint8_t { kIntegers, kNumbers, kNegatedFloatsToo };
+
+// Neo4j divides a float by the integer 0 only while it folds constants. It does not fold Infinity
+// or NaN, and folds a negated float only as the right operand of `*`. Of a chain of operators,
+// only the first `operands` operands are considered.
 // NOLINTNEXTLINE(misc-no-recursion): the depth of an expression is limited.
-bool IsFoldedByNeo4j(const Expr& expr) {
+bool IsFoldedByNeo4j(const Expr& expr, Folds folds, size_t operands = SIZE_MAX) {
+  const bool floats = folds != Folds::kIntegers;
   if (expr.kind == ExprKind::kLiteral) {
-    return !expr.literal.is_float() || std::isfinite(expr.literal.float_value());
+    return expr.literal.is_integer() ||
+           (floats && expr.literal.is_float() && std::isfinite(expr.literal.float_value()));
   }
-  return expr.kind == ExprKind::kArithmetic &&
-         std::ranges::all_of(expr.args, [](const ExprPtr& arg) { return IsFoldedByNeo4j(*arg); });
+  if (expr.kind == ExprKind::kUnaryPlus) return IsFoldedByNeo4j(*expr.args[0], folds);
+  if (expr.kind == ExprKind::kNegate) {
+    return IsFoldedByNeo4j(*expr.args[0], folds == Folds::kNumbers ? Folds::kIntegers : folds);
+  }
+  if (expr.kind != ExprKind::kArithmetic) return false;
+  for (size_t i = 0; i < std::min(operands, expr.args.size()); ++i) {
+    if (i > 0 && expr.ops[i - 1] == Op::kPower && !floats) return false;
+    const bool factor = floats && i > 0 && expr.ops[i - 1] == Op::kMultiply;
+    if (!IsFoldedByNeo4j(*expr.args[i], factor ? Folds::kNegatedFloatsToo : folds)) return false;
+  }
+  return true;
 }
 
 Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
@@ -92,7 +107,7 @@ Result EvaluateArithmetic(const Expr& expr, Datum* row, EvalContext& context) {
     GRAPHDB_ASSIGN_OR_RETURN(const Datum right, Evaluate(*expr.args[i + 1], row, context));
     GRAPHDB_ASSIGN_OR_RETURN(value, Arithmetic(expr.ops[i], value, right, context));
     if (expr.ops[i] == Op::kDivide && right.is_integer() && right.integer() == 0 &&
-        !IsFoldedByNeo4j(expr)) {
+        !IsFoldedByNeo4j(expr, Folds::kNumbers, i + 2)) {
       Warn(context, RefusedByNeo4j("a division by the integer 0"));
     }
     KeepOnly(value, before, context);

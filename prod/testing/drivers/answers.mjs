@@ -81,10 +81,14 @@ await run({
     }
     for (const text of ['MATCH (n:Id) RETURN 2.5 / (id(n) * 0)', 'CREATE (n) SET n += null', 'MERGE (:Nan {v: 0.0 / 0.0})',
       "CREATE ({l: [1, 'a']})", 'WITH {a: 1} AS m RETURN exists(m.a)', "UNWIND [1, ''] AS x RETURN 'a' =~ x",
-      'RETURN -Infinity / 0', 'RETURN Infinity / 0', 'RETURN NaN / 0', 'RETURN -(1.5) / 0']) {
+      'RETURN -Infinity / 0', 'RETURN Infinity / 0', 'RETURN NaN / 0', 'RETURN -(1.5) / 0',
+      'RETURN -(2 ^ 2) / 0', 'RETURN -(1.5) * 2 / 0', 'RETURN 1.5 / abs(0)', 'RETURN null / 0']) {
       assert.deepEqual(await codes(text), ['RefusedByNeo4j'], text);
     }
-    assert.deepEqual(await codes('RETURN -1.5 / 0, (1e308 * 10) / 0'), []);
+    for (const folded of ['-1.5 / 0', '(1e308 * 10) / 0', '1.5 / -(0)', '+(1.5) / (1 - 1)', '-(2) * 1.5 / 0',
+      '2 * -(1.5) / 0', '1.5 / 0 * abs(1)']) {
+      assert.deepEqual(await codes(`RETURN ${folded}`), [], folded);
+    }
     assert.equal((await session.run("RETURN 'a' =~ 1")).records[0].get(0), null);
     const suspect = 'MATCH (a:Id),\n  (b:Absent) RETURN a';
     const { notifications } = (await session.run(suspect)).summary;
