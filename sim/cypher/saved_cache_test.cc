@@ -16,7 +16,8 @@ constexpr int64_t kSumOfAll = 2000 * 2001 / 2;
 // The graph exceeds the memory of the cache.
 class SavedCacheTest : public testing::Test {
  protected:
-  SavedCacheTest() {
+  explicit SavedCacheTest(uint32_t nodes = 1)
+      : cluster_({}, Configure, {.nodes = nodes, .shards = 2}) {
     Run("UNWIND range(1, 2000) AS i CREATE (:A {i: i})-[:R]->(:B)");
     Wait(5);
     EXPECT_EQ(CachedSum(), kSumOfAll);
@@ -47,7 +48,7 @@ class SavedCacheTest : public testing::Test {
     return cluster_.world().program(NodeId(0))->cluster_node()->work().read_cache;
   }
 
-  TestCluster cluster_{{}, Configure, {.nodes = 1, .shards = 2}};
+  TestCluster cluster_;
 };
 
 TEST_F(SavedCacheTest, ARestartLoadsNothing) {
@@ -111,6 +112,39 @@ TEST_F(SavedCacheTest, ANearlyFullDiskGetsTheSpaceBack) {
   cluster_.world().ReportFreeBytes(NodeId(0), 2 * kMinFreeBytes - 1);
   Wait(5);
   EXPECT_EQ(Stats().disk_bytes, 0u);
+}
+
+class ReplacedNodeTest : public SavedCacheTest {
+ protected:
+  ReplacedNodeTest() : SavedCacheTest(3), before_(File()) {
+    FaultAction crash;
+    crash.target.node = NodeId(2);
+    cluster_.world().Apply(crash);
+    Wait(5);
+    v1::ClientRequest request;
+    request.mutable_admin()->mutable_membership()->mutable_replace()->set_name("node3");
+    request.set_timeout_ms(30'000);
+    EXPECT_EQ(cluster_.Call(NodeId(0), request).response.error().message(), "");
+    cluster_.world().Wipe(NodeId(2));
+    Wait(30);
+    EXPECT_EQ(CachedSum(), kSumOfAll);
+    EXPECT_EQ(Stats().loads_total, 2u);
+    Wait(5);
+  }
+
+  const std::string before_;
+};
+
+TEST_F(ReplacedNodeTest, ARestartLoadsNothing) {
+  RestartWith(File());
+  EXPECT_EQ(CachedSum(), kSumOfAll);
+  EXPECT_EQ(Stats().loads_total, 0u);
+}
+
+TEST_F(ReplacedNodeTest, AFileFromBeforeTheReplacementIsNotUsed) {
+  RestartWith(before_);
+  EXPECT_EQ(CachedSum(), kSumOfAll);
+  EXPECT_EQ(Stats().loads_total, 1u);
 }
 
 // Slow workers and tiny pages make the load last for several lives of a transaction.

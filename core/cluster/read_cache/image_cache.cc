@@ -354,7 +354,8 @@ void ImageCache::WatchFiles() {
   } else if (newest_.has_value()) {
     const bool is_trusted = loaded_from_ == origin_.Name() && !origin_.has_damaged_nodes();
     if (is_trusted) file_.Follow(*newest_, origin_.StoreAndHistory());
-  } else if (!has_tried_file_ && !loading_ && IsEnabled() && file_.readable()) {
+  } else if (!has_tried_file_ && !loading_ && origin_.is_known() && IsEnabled() &&
+             file_.readable()) {
     // The nodes suffice to keep the file up to date. The other parts are read at their first use.
     const bool is_small = disk_.saved_bytes() <= kWholeLoadElements() * kSavedBytesPerElement;
     BeginLoad({is_small ? graph::ReadScope::All() : graph::ReadScope(), /*only_saved=*/true},

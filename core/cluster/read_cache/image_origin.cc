@@ -32,6 +32,12 @@ int ImageOrigin::RetiredStores() const {
   return retired;
 }
 
+bool ImageOrigin::HasAppliedMetaLog() const {
+  const GroupHost* const meta = context_.host.Group(kMetaGroup);
+  return meta != nullptr && meta->running() &&
+         meta->applied().index >= meta->raft()->log().last_index();
+}
+
 bool ImageOrigin::WatchDamage() {
   std::vector<uint32_t> damaged;
   for (const v1::MetaMember& member : context_.host.Meta().members()) {
@@ -39,7 +45,8 @@ bool ImageOrigin::WatchDamage() {
     if (!damage.files().empty() || !damage.groups().empty()) damaged.push_back(member.node());
   }
   const int retired = RetiredStores();
-  const bool has_retired_one = std::exchange(retired_stores_, retired).value_or(retired) != retired;
+  const bool has_retired_one = retired_stores_.value_or(retired) != retired;
+  if (is_known() || HasAppliedMetaLog()) retired_stores_ = retired;
   if (std::exchange(damaged_nodes_, damaged) == damaged && !has_retired_one) return false;
   ++damage_changes_;
   return true;

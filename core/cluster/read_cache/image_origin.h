@@ -23,6 +23,9 @@ class ImageOrigin {
   // The part of the name that survives a restart.
   std::string StoreAndHistory() const;
   bool has_damaged_nodes() const { return !damaged_nodes_.empty(); }
+  // False from a start until WatchDamage finds the meta group's log applied. Until then,
+  // StoreAndHistory may be older than it was before the start.
+  bool is_known() const { return retired_stores_.has_value(); }
 
   // Changes the name and returns true if the set of damaged nodes has changed, or a store has been
   // retired. The image may have been loaded from a replica before its damage was known.
@@ -30,6 +33,7 @@ class ImageOrigin {
 
  private:
   int RetiredStores() const;
+  bool HasAppliedMetaLog() const;
 
   const control::Context& context_;
   std::vector<uint32_t> damaged_nodes_;
